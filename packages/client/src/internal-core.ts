@@ -8,10 +8,11 @@ export {
   nameOf,
   parentOf,
 } from '@quorate/protocol/internal'
-export { abandonSession } from './calls/caller.ts'
+export { sharedSessionOf } from './calls/caller.ts'
 export { readSubtreePage } from './changes/undo-calls.ts'
 export { shuffled } from './connection/server-list.ts'
 export { isTransient, mayPass, refusalOf, Setbacks } from './passing-errors.ts'
+export { LockTimes } from './session/lock-times.ts'
 export { hasEnded } from './session/session-state.ts'
 export { WaitingReaders } from './watches/waiting-readers.ts'
 export { hasCode, unless } from './zookeeper-error.ts'

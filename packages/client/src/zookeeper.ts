@@ -200,7 +200,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Calls `ended` once, before the current session can time out or when it has ended otherwise. Until then, the client sends frequent
+   * Calls `ended` once, before the current session can time out or is closed, or when it has ended otherwise. Until then, the client sends frequent
    * heartbeats and leaves a silent server early. Locks and elections use this; so can any owner of an ephemeral node.
    *
    * Call it right after a successful write or `sync`. Without a recent one, the lease may end at once.
@@ -254,7 +254,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
 
   /**
    * Waits for the calls already made, then ends the session. The session's ephemeral nodes are deleted, its watch streams end, and later
-   * calls are rejected with `Closed`. On a view from {@link chroot}, only the view is closed.
+   * calls are rejected with `Closed`. Its locks and leases are lost at once. On a view from {@link chroot}, only the view is closed.
    *
    * The wait ends at `deadlineMs` (0 means at once) or when the signal aborts. The client then drops the connection and rejects the
    * remaining calls with `Closed`. Without a deadline it waits for up to the session timeout, or a third of that while it is disconnected.
@@ -278,9 +278,9 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     throw new ZooKeeperError('Closed', { message: 'There is no session to hand over.' })
   }
 
-  /** Closes the client at the end of an `await using` scope. */
+  /** Closes the client at the end of an `await using` scope. It stops waiting once the servers have answered no call for three seconds. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close()
+    if (!(await this.#caller.shared.cleanup.wait(this.close()))) await this.close({ deadlineMs: 0 })
   }
 
   /**

@@ -101,6 +101,8 @@ export class Call implements Abortable, Bounded {
   readonly operation: Operation<unknown>
   /** Whether a server may have received the request. */
   wasSent = false
+  /** Set only while the send window is on. */
+  sentAtMs = 0
   /** Set only while tracing: the xid with which the request was last sent, or 0. */
   tracedXid: number | undefined
   /** The query that asks whether this write was applied, sent after a connection loss. Undefined if the server does not support it. */
@@ -116,6 +118,7 @@ export class Call implements Abortable, Bounded {
   readonly #pending: PendingCalls | undefined
   #bytes = 0
   #isInFlight = false
+  /** Whether a write that was never applied is sent again after a connection loss. */
   #isResent = true
   /** Whether the request may have reached a server on the last connection that it was sent on. */
   #mayHaveArrived = false
@@ -178,11 +181,6 @@ export class Call implements Abortable, Bounded {
     this.#captured = request
   }
 
-  /** Whether a write that was never applied is sent again after a connection loss. */
-  get isResent(): boolean {
-    return this.#isResent
-  }
-
   get isCaptured(): boolean {
     return this.#captured !== undefined
   }
@@ -234,6 +232,7 @@ export class Call implements Abortable, Bounded {
 
   /** Settles the call with a reply. An exception while handling the reply rejects the call. */
   answer(err: number, reader: JuteReader): void {
+    if (this.#pending !== undefined) this.#pending.open.answerCount++
     try {
       this.#answer(err, reader)
     } catch (error) {

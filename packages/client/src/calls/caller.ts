@@ -12,9 +12,11 @@ import { ZooKeeperError } from '../zookeeper-error.ts'
 /** For the calls that are not part of the public API. */
 export const callerByClient: WeakMap<object, Caller> = new WeakMap()
 
-/** See `Session.abandon`. */
-export function abandonSession(client: object, blockingPath: string): void {
-  callerByClient.get(client)?.shared.session.abandon(blockingPath)
+/** What recipes need beyond the public API. */
+export function sharedSessionOf(
+  client: object,
+): Pick<SharedSession, 'cleanup' | 'onClosing' | 'session'> | undefined {
+  return callerByClient.get(client)?.shared
 }
 
 export class Caller {

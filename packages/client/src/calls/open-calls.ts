@@ -1,5 +1,7 @@
 /** Counts the unsettled calls of a client, so that closing can wait for them. */
 export class OpenCalls {
+  /** The number of replies and accepted handshakes so far. Heartbeats do not count, because a server may answer only those. */
+  answerCount = 0
   #count = 0
   #begunCount = 0
   #waiters: (() => void)[] = []

@@ -218,23 +218,8 @@ export class Connection implements FrameSink {
   canSend(call: Call): boolean {
     const isAtLimit = this.#terms !== undefined && this.#writesInFlight >= this.#terms.writesMax
     const isHeld = call.operation.isWrite && (isAtLimit || this.#holdsInFlight > 0)
-    this.#isCallWaiting = isHeld || !this.#window.admits(call)
+    this.#isCallWaiting = isHeld || !this.#window.admits(call, this.#inFlightByXid)
     return !this.#isCallWaiting
-  }
-
-  /** Whether the server may be silent because it is still receiving the oldest request. */
-  get isUploading(): boolean {
-    const [oldest] = this.#inFlightByXid.values()
-    return oldest !== undefined && this.#window.isLarge(oldest)
-  }
-
-  /** Whether several of the application's calls are in flight, and all could be completed on a new connection. */
-  get hasRepeatableBacklog(): boolean {
-    const calls = [...this.#inFlightByXid.values()].filter(({ bytes }) => bytes > 0)
-    return (
-      calls.length > 1 &&
-      calls.every((it) => !it.operation.isWrite || (this.reportsOutcomes && it.isResent))
-    )
   }
 
   get lastSentAtMs(): number {
@@ -248,7 +233,6 @@ export class Connection implements FrameSink {
 
   /** Called when bytes arrive from the server. */
   heard(): void {
-    this.#window.heard()
     this.#askedAtMs = Infinity
   }
 
@@ -378,7 +362,6 @@ export class Connection implements FrameSink {
     let wasFlushed = true
     for (const [xid, call] of this.#inFlightByXid) {
       if (xid === this.#unflushedXid) wasFlushed = false
-      this.#window.left(call, false)
       call.left(wasFlushed)
     }
     this.#inFlightByXid.clear()
@@ -471,7 +454,7 @@ export class Connection implements FrameSink {
     if (call === undefined)
       throw new Error(`the server replied to xid ${xid}, which is not a pending request`)
     this.#inFlightByXid.delete(xid)
-    this.#window.left(call, true)
+    this.#window.answered(call)
     call.left()
     if (this.#isCallWaiting) this.#refill()
     if (call.question !== undefined) this.#writesInFlight--

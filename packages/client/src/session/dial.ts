@@ -21,7 +21,7 @@ import { FrameDecoder, type FrameSink } from '../connection/frame-decoder.ts'
 import { describeServer, type Link, type ServerAddress, type World } from '../world.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 import type { LossRecorder, Refusal } from './loss-recorder.ts'
-import type { SendWindow } from './send-window.ts'
+import { SendWindow } from './send-window.ts'
 import type { SessionClaim } from './session-claim.ts'
 import type { SessionOptions, SessionStart, WatchSource } from './session-options.ts'
 import type { SessionTimes } from './session-times.ts'
@@ -38,7 +38,6 @@ export interface DialParts {
   readonly times: SessionTimes
   readonly trace: SessionTrace
   readonly lossRecorder: LossRecorder
-  readonly window: SendWindow
 }
 
 export interface DialListener extends Pick<ConnectionListener, 'notified' | 'answered'> {
@@ -240,11 +239,11 @@ export class Dial {
   }
 
   #connect(response: ConnectResponse): Connection {
-    const { start, watches, window, world } = this.#parts
+    const { start, times, watches, world } = this.#parts
     const options = {
       ...this.#parts.options,
       watches,
-      window,
+      window: new SendWindow(world.clock, times),
       readsLinearizably: readsLinearizably(response),
       reportsNodeTypes: reportsNodeTypes(response),
       capabilities: response.capabilities ?? 0,

@@ -21,7 +21,7 @@ export interface MoveOwner {
   /** Sends the credentials and the watches. */
   restore(connection: Connection): void
   notified(event: WatcherEvent, zxid: Zxid | undefined): void
-  /** {@link Move.dueAtMs} has changed. */
+  /** {@link Move.dueAtMs} or the session timeout has changed. */
   rescheduled(): void
   /** The session continues on this dial, which may be the old one. @param hasGap whether persistent watches may have missed events */
   ended(dial: Dial, connection: Connection, hasGap: boolean): void
@@ -146,7 +146,8 @@ export class Move {
   #dial(): void {
     const { start, times } = this.#parts
     const reports = new Reports()
-    const listener: Required<Omit<DialListener, 'granted' | 'confirmed' | 'capacityFreed'>> = {
+    const listener: Required<Omit<DialListener, 'confirmed' | 'capacityFreed'>> = {
+      granted: () => this.#owner.rescheduled(),
       established: (connection) => {
         this.#owner.restore(connection)
         this.#advance()

@@ -24,7 +24,6 @@ import { Dial, type DialListener, type DialParts } from './dial.ts'
 import { DialRace } from './dial-race.ts'
 import { LossRecorder, type Refusal } from './loss-recorder.ts'
 import { Move } from './move.ts'
-import { SendWindow } from './send-window.ts'
 import type { SessionLease } from './session-lease.ts'
 import type { SessionLoss } from './session-loss.ts'
 import type { SessionPhase } from './session-phase.ts'
@@ -78,7 +77,7 @@ export class SessionLink {
   #loginPauseMs: number | undefined
   #search: ReadWriteSearch | undefined
 
-  constructor(parts: Omit<DialParts, 'lossRecorder' | 'window'>, owner: LinkOwner) {
+  constructor(parts: Omit<DialParts, 'lossRecorder'>, owner: LinkOwner) {
     const { start, world } = parts
     this.#world = world
     this.#servers = start.servers
@@ -88,11 +87,15 @@ export class SessionLink {
     this.#alarm = new SessionTimer(world.clock, () => {
       const firedAtMs = world.clock.nowMs()
       this.#keepAlive()
-      world.clock.afterTurn(() => this.#tick(firedAtMs))
+      world.clock.afterTurn(() => {
+        this.#tick(firedAtMs)
+        parts.times.leases.check()
+      })
+      // The leases come last, because their listeners may throw. They are checked twice, because the application may block in between.
+      parts.times.leases.check()
     })
     this.#lossRecorder = new LossRecorder(world.clock, parts.times, this.#alarm)
-    const window = new SendWindow(world.clock, parts.times)
-    this.#parts = { ...parts, lossRecorder: this.#lossRecorder, window }
+    this.#parts = { ...parts, lossRecorder: this.#lossRecorder }
     this.#listener = this.#dialListener()
     const { srvName } = parts.options
     if (srvName !== undefined)
@@ -175,8 +178,7 @@ export class SessionLink {
   /** See `ZooKeeper.sessionLease`. */
   openLease(ended: (leftMs: number) => void, notice: number): SessionLease {
     const lease = this.#times.leases.open(ended, notice)
-    this.#parts.window.engage()
-    if ((this.#times.nextAtMs(this.#phase) ?? Infinity) < this.#alarm.atMs) this.#schedule()
+    if (this.#nextAtMs() < this.#alarm.atMs) this.#schedule()
     return lease
   }
 
@@ -210,9 +212,9 @@ export class SessionLink {
     this.#phase = { type: 'ended' }
     this.#race.end()
     this.#srv?.cancel()
-    this.#schedule()
     ended()
     this.#times.leases.end()
+    this.#schedule()
     if (phase.type === 'moving') phase.move.cancel()
     return 'dial' in phase ? phase.dial.close() : []
   }
@@ -260,10 +262,12 @@ export class SessionLink {
   #granted(dial: Dial): void {
     const untilMs = this.#race.take(dial)
     this.#race.end()
-    if (untilMs === undefined) return
-    codeProbe('client.overtaken-dial-wins')
-    if (this.#phase.type === 'dialing') this.#phase.dial.close()
-    this.#phase = { type: 'dialing', dial, untilMs }
+    if (untilMs !== undefined) {
+      codeProbe('client.overtaken-dial-wins')
+      if (this.#phase.type === 'dialing') this.#phase.dial.close()
+      this.#phase = { type: 'dialing', dial, untilMs }
+    }
+    // The server may have shortened the timeout, and with it the leases.
     this.#schedule()
   }
 
@@ -273,7 +277,6 @@ export class SessionLink {
     if (isSimulated()) {
       assertInvariant(dial.connection === connection, 'only the current dial is established')
       assertInvariant(this.#race.timeoutAtMs === Infinity, 'the first grant ends the race')
-      assertInvariant(this.#parts.window.backlogMs === 0, 'a new connection has an empty window')
     }
     this.#lastCause = this.#lossRecorder.loginFailure = undefined
     this.#phase = { type: 'linked', dial, connection }
@@ -366,11 +369,20 @@ export class SessionLink {
     this.#schedule()
   }
 
-  /** Sets the session's only timer to the next connection attempt, ping or timeout. */
+  /** Sets the session's only timer. */
   #schedule(): void {
-    let atMs = this.#times.nextAtMs(this.#phase)
-    if (atMs !== undefined) atMs = Math.min(atMs, this.#overtakeAtMs(), this.#race.timeoutAtMs)
-    this.#alarm.set(atMs, this.#times.stallRetentionMs)
+    const atMs = this.#nextAtMs()
+    this.#alarm.set(atMs === Infinity ? undefined : atMs, this.#times.stallRetentionMs)
+  }
+
+  /** The time of the next connection attempt, ping, timeout or check of the leases. */
+  #nextAtMs(): number {
+    return Math.min(
+      this.#times.nextAtMs(this.#phase) ?? Infinity,
+      this.#times.leases.nextCheckAtMs,
+      this.#overtakeAtMs(),
+      this.#race.timeoutAtMs,
+    )
   }
 
   #overtakeAtMs(): number {
@@ -391,27 +403,11 @@ export class SessionLink {
     } else if (nowMs >= this.#times.pingAtMs(phase.connection)) phase.connection.sendPing()
   }
 
-  /** The window has admitted far too much, so only a new connection can renew the leases. After a pause, its estimate means nothing. */
-  #isStarved(nowMs: number): boolean {
-    const { timeoutMs } = this.#times
-    return (
-      this.#times.isStarved(this.#parts.window.backlogMs, nowMs) &&
-      this.#alarm.longestStallMs(timeoutMs / 3) < timeoutMs / 8 &&
-      this.connection?.hasRepeatableBacklog === true &&
-      !this.#owner.isClosing()
-    )
-  }
-
   /** @param nowMs when the timer fired. All input up to that time has been handled. */
   #tick(nowMs: number): void {
     const phase = this.#phase
     if (phase.type === 'moving') return phase.move.tick()
     if (phase.type === 'linked') this.#srv?.poll(true)
-    if (this.#isStarved(nowMs)) {
-      codeProbe('client.starved-holder-reconnects')
-      this.#parts.window.slowDown()
-      return this.leave('cannot deliver the pending replies before the locks of the session end')
-    }
     for (const dial of this.#race.overdue(nowMs)) dial.timeOut()
     if (phase.type === 'dialing' && phase.dial.isWaitingForSecret)
       this.#phase = {

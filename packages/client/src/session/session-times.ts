@@ -5,10 +5,10 @@
  * 2. A reply may have been buffered for a long time, so it confirms only that the session was alive when the request was sent.
  * 3. A leader expires a session after its timeout, but hears of its activity with a delay. After 4/3 of the timeout the session has
  *    certainly expired (ZOOKEEPER-4508).
- * 4. While a lease is open, the session sends a heartbeat every twelfth of the timeout. It leaves a silent server after a third, so that
- *    half of the lease remains for reaching another. The upload of a large value may take most of the lease.
+ * 4. While a lease is open, the session uses the shorter times of {@link LockTimes}.
  */
 import type { Connection } from '../connection/connection.ts'
+import { LockTimes } from './lock-times.ts'
 import type { SessionLeases } from './session-lease.ts'
 import type { SessionPhase } from './session-phase.ts'
 
@@ -50,12 +50,12 @@ export class SessionTimes {
   dialMs(serverCount: number): number {
     const dialMs = this.timeoutMs / Math.max(dialsPerTimeout, serverCount)
     if (this.leases.isEmpty) return dialMs
-    return Math.min(dialMs, Math.max(hurriedDialMsMin, this.timeoutMs / 6))
+    return Math.min(dialMs, Math.max(hurriedDialMsMin, this.timeoutMs * LockTimes.dial))
   }
 
   /** The longest pause between two dials. */
   get pauseMsMax(): number {
-    return this.leases.isEmpty ? Infinity : this.timeoutMs / 24
+    return this.leases.isEmpty ? Infinity : this.timeoutMs * LockTimes.dialPause
   }
 
   /**
@@ -95,25 +95,12 @@ export class SessionTimes {
     }
   }
 
-  /** Whether replies keep arriving, but a heartbeat that waits for `backlogMs` behind them would come too late for the leases. */
-  isStarved(backlogMs: number, nowMs: number): boolean {
-    const { leases, timeoutMs } = this
-    const ageMs = nowMs - leases.extendedAtMs
-    if (leases.isEmpty || nowMs - this.lastHeardAtMs > timeoutMs / 12) return false
-    return ageMs > (timeoutMs * 5) / 12 && ageMs + backlogMs > (timeoutMs * 7) / 12
-  }
-
   pingAtMs(connection: Connection): number {
     return connection.lastSentAtMs + this.timeoutMs / 3
   }
 
   #silentAtMs(connection: Connection): number {
-    if (!this.leases.isEmpty)
-      return Math.max(
-        this.lastHeardAtMs + this.timeoutMs / 3,
-        connection.isUploading ? this.leases.extendedAtMs + (this.timeoutMs * 7) / 12 : -Infinity,
-        connection.askedAtMs + this.timeoutMs / 4,
-      )
+    if (!this.leases.isEmpty) return connection.askedAtMs + this.timeoutMs * LockTimes.silence
     return Math.max(
       this.lastHeardAtMs + (this.timeoutMs * 2) / 3,
       connection.askedAtMs + this.timeoutMs / 3,

@@ -159,6 +159,10 @@ export class Session implements Successor {
     return this.#link.openLease(ended, notice)
   }
 
+  endLeases(): void {
+    this.#times.leases.end()
+  }
+
   /** The server of the present connection. */
   get server(): ServerAddress | undefined {
     return this.#link.server

@@ -14,6 +14,7 @@ import {
 import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { Call, type CallOptions } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
+import { CleanupWait } from '../calls/cleanup-wait.ts'
 import { Deadlines } from '../calls/deadlines.ts'
 import { headerOnly } from '../calls/operations.ts'
 import { type ChangeListener, type ChangeType, changeType } from '../watches/change.ts'
@@ -76,10 +77,12 @@ export class SharedSession {
   readonly events: Emitter<SharedEvents> = new Emitter()
   readonly kept: KeptEphemerals = new KeptEphemerals()
   readonly openCalls: OpenCalls = new OpenCalls()
+  readonly cleanup: CleanupWait
   readonly streamIds: XidSequence = new XidSequence()
   /** Servers before 3.5 do not support `removeWatches`, and close the connection of a client that sends it. */
   canRemoveWatches = true
   readonly #xids = new XidSequence()
+  readonly #closeListeners = new Set<() => void>()
   readonly #pauses: Pauses
   readonly #options: SessionOptions
   readonly #rebuild: Rebuild | undefined
@@ -112,6 +115,7 @@ export class SharedSession {
     rebuild: Rebuild | undefined,
   ) {
     this.world = world
+    this.cleanup = new CleanupWait(world.clock, this.openCalls)
     this.#pauses = new Pauses(world.clock)
     this.servers = new ServerList(servers, world.random)
     this.#options = options
@@ -143,9 +147,17 @@ export class SharedSession {
     return this.#isClosing && !this.#isLeaving
   }
 
+  /** Calls the listener as soon as the client begins to close, before any server can know. @returns a function that removes it */
+  onClosing(listener: () => void): () => void {
+    if (this.#isClosing) listener()
+    else this.#closeListeners.add(listener)
+    return () => this.#closeListeners.delete(listener)
+  }
+
   /** Lets the open calls finish, and ends the session. */
   async close(options: CallOptions): Promise<void> {
     const budget = new CallBudget(this.world.clock, options)
+    this.#beginClosing()
     if (!this.openCalls.isEmpty) await this.#finishCalls(options)
     await this.#leave(budget.limits)
   }
@@ -153,11 +165,19 @@ export class SharedSession {
   /** @see Session.handOver */
   async handOver(options: CallOptions): Promise<SessionIdentity | undefined> {
     const budget = new CallBudget(this.world.clock, options)
+    this.#beginClosing()
     if (!this.openCalls.isEmpty) await this.#finishCalls(options)
-    this.#isClosing = this.#isLeaving = true
+    this.#isLeaving = true
     const identity = await this.#session.handOver(budget.limits)
     await this.#leave(budget.limits)
     return identity
+  }
+
+  #beginClosing(): void {
+    if (this.#isClosing) return
+    this.#isClosing = true
+    for (const listener of this.#closeListeners) listener()
+    this.#session.endLeases()
   }
 
   /**
@@ -165,7 +185,6 @@ export class SharedSession {
    * or a third of that while disconnected.
    */
   #finishCalls(options: CallOptions): Promise<void> {
-    this.#isClosing = true
     if (options.deadlineMs === 0) return Promise.resolve()
     const { clock } = this.world
     const { timeoutMs, state } = this.#session
@@ -194,7 +213,8 @@ export class SharedSession {
   }
 
   async #leave(options: CallOptions, cause?: unknown): Promise<void> {
-    this.#isClosing = this.#isLeaving = true
+    this.#beginClosing()
+    this.#isLeaving = true
     await Promise.all([this.#session.close(options, cause), this.#querySession?.close(options)])
     for (const last of this.#lastWrites) giveUpLastWrites(last)
     this.#pauses.end()
@@ -292,6 +312,7 @@ export class SharedSession {
       case 'connected':
         if (this.#wasConnected) this.#pushGaps()
         this.#wasConnected = true
+        this.openCalls.answerCount++
         this.#reportedLoginCodes.clear()
         this.#connecting?.resolve(true)
         return

@@ -241,10 +241,8 @@ export class WatchCalls implements WatchingView {
     if (!shared.canRemoveWatches || session.state !== 'connected') return
     const watch = { action: 'remove', type, path: node.server } as const
     try {
-      await session.submit({
-        ...asOwn(operations.removeWatches(node, type, { watch })),
-        endsWithConnection: true,
-      })
+      const removal = asOwn(operations.removeWatches(node, type, { watch }))
+      await shared.cleanup.wait(session.submit({ ...removal, endsWithConnection: true }))
     } catch (error) {
       if (error instanceof ZooKeeperError && error.code === 'Unimplemented')
         shared.canRemoveWatches = false

@@ -85,7 +85,7 @@ describe('closing', () => {
 
   it('rejects the calls that get no connection for a third of the timeout', async () => {
     const get = settled(zk.get('/a'))
-    const closed = zk[Symbol.asyncDispose]()
+    const closed = zk.close()
     await world.advance(timeout / 3 - 1)
     assert.equal('error' in get, false)
     await world.advance(1)
@@ -169,6 +169,50 @@ describe('closing', () => {
     await zk.close()
     assert.equal(world.links.length, 0)
     assert.equal(zk.state, 'closed')
+  })
+})
+
+describe('disposing of a client', () => {
+  for (const [outage, begin] of Object.entries({
+    'no server accepts the session': () => {},
+    'the server is silent': () => world.connect(zk),
+  }))
+    it(`rejects the pending calls after three seconds if ${outage}`, async () => {
+      await begin()
+      const set = settled(zk.set('/a', 'x'))
+      const disposed = zk[Symbol.asyncDispose]()
+      await world.advance(2_999)
+      assert.deepEqual(set, {})
+      await world.advance(1)
+      await disposed
+      assert.equal(set.error?.code, 'Closed')
+      assert.deepEqual([zk.state, world.lastLink.isClosed, world.alarmCount], ['closed', true, 0])
+    })
+
+  it('waits for as long as a slow server keeps answering', async () => {
+    await world.connect(zk)
+    const sets = Array.from({ length: 5 }, () => zk.set('/a', 'x'))
+    const disposed = zk[Symbol.asyncDispose]()
+    for (const { xid } of await world.sentRequests()) {
+      await world.advance(2_900)
+      await world.reply(xid, { body: statBody })
+    }
+    await answerAll()
+    await Promise.all([...sets, disposed])
+    assert.equal(world.alarmCount, 0)
+  })
+
+  it('does not mistake a pause of this process for an outage', async () => {
+    await world.connect(zk)
+    const sets = [zk.set('/a', 'x'), zk.set('/a', 'y')]
+    const disposed = zk[Symbol.asyncDispose]()
+    const [first, second] = await world.sentRequests()
+    world.stall(5_000)
+    world.step(0, () => world.lastLink.reply(first.xid, { body: statBody }))
+    await world.advance(1_000)
+    await world.reply(second.xid, { body: statBody })
+    await answerAll()
+    await Promise.all([...sets, disposed])
   })
 })
 

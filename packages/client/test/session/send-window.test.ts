@@ -1,119 +1,101 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { Capability, ErrorCode, OpCode } from '@quorate/protocol'
+import { ErrorCode, OpCode } from '@quorate/protocol'
 import { useClient, world, zk } from '../support/fake-client.ts'
-import type { GrantedSession, SeenRequest } from '../support/fake-world.ts'
+import { leaseOn, quorate, read, serve, start, write } from '../support/slow-server.ts'
 
 useClient('a:1,b:2,c:3')
 
-const quorate = { timeOut: 12_000, capabilities: Capability.statChecks }
-
-async function leaseOn(session: GrantedSession = quorate) {
-  await world.connect(zk, session)
-  return zk.sessionLease(() => {})
-}
-
-const read = () => zk.get('/a')
-const write = (bytes: number) => () => zk.set('/a', '.'.repeat(bytes))
-
-function start(count: number, call: () => Promise<unknown>): string[] {
-  const codes: string[] = []
-  for (let n = 0; n < count; n++) call().catch(({ code }) => codes.push(code))
-  return codes
-}
-
-/** Makes the calls, and answers all requests in order. Each call takes `eachMs`. */
-async function serve(count: number, call: () => Promise<unknown>, eachMs: number) {
-  const codes = start(count, call)
-  let queue: SeenRequest[] = []
-  while (codes.length < count) {
-    queue.push(...(await world.sentRequests()))
-    const { xid, type } = queue.shift()!
-    const link = world.lastLink
-    if (type !== OpCode.ping) await world.advance(eachMs)
-    if (!link.isClosed) await world.reply(xid, { err: ErrorCode.NoNode })
-    else {
-      queue = []
-      await world.untilRedialled()
-      await world.accept(quorate)
-    }
+/** Answers everything in flight after `tripMs`, until nothing follows. @returns the number of calls in each round trip */
+async function roundTrips(tripMs: number, workMs = 0): Promise<number[]> {
+  const counts = []
+  for (;;) {
+    const requests = await world.sentRequests()
+    const count = requests.filter(({ type }) => type !== OpCode.ping).length
+    await world.advance(tripMs)
+    for (const { xid } of requests) world.lastLink.reply(xid, { err: ErrorCode.NoNode })
+    if (count === 0) return counts
+    counts.push(count)
+    world.stall(count * workMs)
   }
-  assert.deepEqual(new Set(codes), new Set(['NoNode']))
 }
 
 describe('the send window', () => {
   it('does not limit a client without a lease', async () => {
     await world.connect(zk, quorate)
     start(1_000, read)
-    assert.equal((await world.sentRequests()).length, 1_000)
+    assert.deepEqual(await roundTrips(150), [1_000])
   })
 
-  it('ends soon after the last lease', async () => {
-    const lease = await leaseOn()
-    lease[Symbol.dispose]()
-    await serve(2, read, 1_000)
-    start(1_000, read)
-    assert.ok((await world.sentRequests()).length >= 1_000)
-  })
-
-  it('grows quickly while replies are prompt, even between unrelated synchronous steps', async () => {
-    await leaseOn()
-    start(10_000, read)
-    const rounds = []
-    while (rounds.length < 3) {
-      const requests = (await world.sentRequests()).filter(({ xid }) => xid > 0)
-      rounds.push(requests.length)
-      world.stall(2_000)
-      for (const { xid } of requests) world.lastLink.reply(xid, { err: ErrorCode.NoNode })
-    }
-    assert.deepEqual(rounds, [49, 784, 9_167])
-    start(10_000, read)
-    assert.equal((await world.sentRequests()).length, 769, 'the next burst starts lower')
-  })
-
-  it('keeps its size when another lease begins', async () => {
-    await leaseOn()
-    await serve(48, read, 0)
-    zk.sessionLease(() => {})
-    start(90, read)
-    assert.equal((await world.sentRequests()).length, 90)
-  })
-
-  for (const [when, writeCount, afterMs] of [
-    ['for a twelfth of the timeout', 0, 1_000],
-    ['while a call is in flight', 1, 2_000],
-  ] as const)
-    it(`outlasts the last lease ${when}`, async () => {
+  for (const [afterMs, firstRound] of [
+    [30_000, 120],
+    [30_001, 200],
+  ])
+    it(`admits ${firstRound} of 200 reads ${afterMs} ms after a short lease`, async () => {
       const lease = await leaseOn()
       lease[Symbol.dispose]()
-      start(writeCount, write(1))
-      await world.advance(afterMs)
-      start(100, read)
-      assert.ok((await world.sentRequests()).length < 60)
+      world.stall(afterMs)
+      start(200, read)
+      assert.equal((await world.sentRequests()).length, firstRound)
     })
 
-  it('gives a small write no more time than a read', async () => {
+  it('costs a burst one more round trip on a long link', async () => {
     await leaseOn()
-    start(1, write(1))
-    await world.advance(4_000)
-    assert.ok(world.links[0].isClosed)
+    start(5_000, read)
+    assert.deepEqual(await roundTrips(150), [120, 4_880])
+    start(40, write(200_000))
+    assert.deepEqual(await roundTrips(150), [3, 37])
   })
 
-  it('keeps the connection if a pause of this process explains the backlog', async () => {
+  it('measures a burst from the oldest call in flight', async () => {
     await leaseOn()
-    start(40, read)
-    const [{ xid }] = await world.sentRequests()
-    world.stall(6_000)
-    await world.reply(xid, { err: ErrorCode.NoNode })
-    await world.advance(0)
-    assert.equal(world.links[0].isClosed, false)
+    start(1, read)
+    await world.advance(1_000)
+    start(1_000, read)
+    assert.deepEqual(await roundTrips(500), [120, 600, 281])
+  })
+
+  it('counts the time that the application spends on the replies', async () => {
+    await leaseOn()
+    start(800, read)
+    assert.deepEqual(await roundTrips(0, 25), [120, 300, 300, 80])
+  })
+
+  it('does not trust the rate of an earlier burst, even beside a steady trickle', async () => {
+    await leaseOn()
+    start(1_000, read)
+    for (const round of [120, 880]) {
+      const requests = await world.sentRequests()
+      assert.equal(requests.length, round)
+      if (round === 880) requests.pop()
+      for (const { xid } of requests) world.lastLink.reply(xid, { err: ErrorCode.NoNode })
+    }
+    start(1_000, read)
+    assert.equal((await world.sentRequests()).length, 119)
+  })
+
+  it('does not trust the rate of reads for writes', async () => {
+    await leaseOn()
+    start(500, read)
+    start(10, write(200_000))
+    assert.deepEqual(await roundTrips(150), [120, 383, 7])
+  })
+
+  it('begins again with the first round on a new connection', async () => {
+    await leaseOn()
+    start(1_000, read)
+    for (const { xid } of await world.sentRequests()) world.lastLink.reply(xid, { err: -101 })
+    await world.settle()
+    await world.dropConnection(100)
+    await world.accept(quorate)
+    assert.deepEqual(await roundTrips(150), [120, 760])
   })
 
   it('sends a heartbeat that is due although input delays its timer', async () => {
     await leaseOn()
-    start(100, read)
+    start(200, read)
     const [{ xid }] = await world.sentRequests()
-    world.stall(1_000)
+    world.stall(2_500)
     await world.reply(xid, { err: ErrorCode.NoNode })
     assert.equal((await world.sentRequests())[0].type, OpCode.ping)
   })
@@ -124,48 +106,14 @@ describe('the send window', () => {
     assert.equal((await world.sentRequests()).length, 1_000)
   })
 
-  for (const [name, count, call, eachMs, linkCount] of [
-    ['slow reads', 1_000, read, 20, 1],
-    ['large writes', 400, write(50_000), 40, 1],
-    ['one upload that takes half the timeout', 1, write(900_000), 6_000, 1],
-    ['very slow reads that end in time', 12, read, 400, 1],
-    ['very slow reads, on a new connection', 40, read, 400, 2],
+  for (const [name, count, call, eachMs] of [
+    ['slow reads', 600, read, 100],
+    ['large writes', 200, write(50_000), 400],
+    ['uploads that each take most of a third of the timeout', 6, write(900_000), 9_000],
   ] as const)
     it(`keeps a lease during ${name}`, async () => {
       const lease = await leaseOn()
       await serve(count, call, eachMs)
       assert.ok(lease.leftMs > 0)
-      assert.equal(world.links.length, linkCount)
     })
-
-  for (const count of [1, 30])
-    it(`leaves a connection in time that hangs after ${count} large writes`, async () => {
-      const lease = await leaseOn()
-      await serve(count, write(300_000), 240)
-      start(count, write(300_000))
-      while (world.links.length === 1) await world.advance(100)
-      assert.ok(lease.leftMs > (count === 1 ? 500 : 1_500))
-    })
-
-  for (const [rule, resend] of [
-    ['reconnects for writes that it can resend', true],
-    ['never interrupts a write that it may not resend', false],
-  ] as const)
-    it(`that is too wide ${rule}`, async () => {
-      await leaseOn({ ...quorate, outcomes: { writesMax: 256, zxid: 1 } })
-      const link = world.lastLink
-      start(39, write(1))
-      start(1, () => zk.set('/a', '.', { resend }))
-      for (const { xid } of await world.sentRequests()) {
-        await world.advance(400)
-        if (!link.isClosed) await world.reply(xid, { err: ErrorCode.NoNode })
-      }
-      assert.equal(link.isClosed, resend)
-    })
-
-  it('gives up the lease instead of interrupting writes whose outcomes would be unknown', async () => {
-    const lease = await leaseOn()
-    await serve(40, write(1), 400)
-    assert.deepEqual([lease.leftMs, world.links.length], [0, 1])
-  })
 })

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { setImmediate as microtasksDone } from 'node:timers/promises'
 import { Capability, encode, OpCode, pathRecord, saslToken } from '@quorate/protocol'
 import { setClient, useClient, world, zk } from '../support/fake-client.ts'
 import { type GrantedSession, type SeenRequest, typesOf } from '../support/fake-world.ts'
@@ -32,7 +33,7 @@ describe('a session lease', () => {
 
   it('outlasts a silent server and one that does not accept the session', async () => {
     const { ends, lease } = await leaseOn(quorate)
-    await world.advance(6_100)
+    await world.advance(7_100)
     assert.equal(world.links.length, 3)
     await world.accept(quorate)
     assert.ok(lease.leftMs > 7_900)
@@ -70,7 +71,7 @@ describe('a session lease', () => {
     Quorate: quorate,
     ZooKeeper: { timeOut: 12_000 },
   }))
-    for (const stepMs of [2_000, 2_400, 4_000, 6_000, 7_800])
+    for (const stepMs of [2_000, 2_400, 3_400])
       it(`outlasts synchronous steps of ${stepMs} ms on ${server}`, async () => {
         const { ends, lease } = await leaseOn(session)
         const body = encode(pathRecord, { path: '/' })
@@ -100,8 +101,9 @@ describe('a session lease', () => {
     zk.sessionLease(() => assert.fail('a faulty listener'), 0.25)
     open(0.25)
     await assert.rejects(world.advance(5_000), /a faulty listener/)
+    await world.settle()
     await world.advance(5_000)
-    assert.deepEqual(ends, [5_001, 8_000])
+    assert.deepEqual(ends, [5_000, 8_000])
   })
 
   it('shrinks with the timeout', async () => {
@@ -172,18 +174,22 @@ describe('a session lease', () => {
       assert.equal(lease.leftMs, leftMs)
     })
 
-  for (const [when, idleMs, blockedMs, isEnded] of [
-    ['right after its heartbeat', 2_000, 6_500, false],
-    ['long after its heartbeat', 3_000, 5_500, true],
-    ['for a whole lease', 1_000, 8_000, true],
-  ] as const)
-    it(`${isEnded ? 'ends before' : 'waits for'} the input if the process was blocked ${when}`, async () => {
-      const { ends, lease } = await leaseOn(quorate)
-      await world.advance(idleMs)
-      assert.ok(lease.leftMs > 0)
-      world.stall(blockedMs)
-      world.step(0, () => assert.equal(ends.length > 0, isEnded))
-    })
+  it('ends before the input is read if it ran out while the process was blocked', async () => {
+    const { ends, lease } = await leaseOn(quorate)
+    await world.advance(2_000)
+    assert.ok(lease.leftMs > 0)
+    world.stall(6_500)
+    world.step(0, () => assert.deepEqual(ends, [8_500]))
+  })
+
+  it('ends before the request that closes its session is sent', async () => {
+    const { ends, lease } = await leaseOn(quorate)
+    void zk.close()
+    assert.equal(lease.leftMs, 0)
+    await microtasksDone()
+    assert.deepEqual([ends, world.lastLink.requests()], [[0], []])
+    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.closeSession])
+  })
 
   it('refuses a notice that is negative or in milliseconds', () => {
     assert.throws(() => zk.sessionLease(() => {}, -0.1), { code: 'BadArguments' })

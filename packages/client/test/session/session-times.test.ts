@@ -5,7 +5,6 @@ import { nodeClock } from '../../src/node/node-world.ts'
 import { SessionLeases } from '../../src/session/session-lease.ts'
 import type { SessionPhase } from '../../src/session/session-phase.ts'
 import { SessionTimes } from '../../src/session/session-times.ts'
-import { FakeWorld } from '../support/fake-world.ts'
 
 const times = new SessionTimes(3_000, new SessionLeases(nodeClock))
 times.lastHeardAtMs = 10_000
@@ -46,17 +45,4 @@ describe('the times of a session', () => {
   it('lets at least three dials fit into the timeout', () => {
     assert.deepEqual([times.dialMs(1), times.dialMs(5)], [1_000, 600])
   })
-})
-
-it('a lease is starved only if it is old, replies keep arriving, and the backlog will outlast it', () => {
-  const own = new SessionTimes(1_200, new SessionLeases(new FakeWorld().clock))
-  own.leases.granted(1_200, 0)
-  own.lastHeardAtMs = 500
-  assert.equal(own.isStarved(900, 550), false)
-  own.leases.open(() => {}, 0)
-  assert.deepEqual(
-    [500, 501, 600, 601].map((nowMs) => own.isStarved(900, nowMs)),
-    [false, true, true, false],
-  )
-  assert.deepEqual([own.isStarved(150, 550), own.isStarved(151, 550)], [false, true])
 })

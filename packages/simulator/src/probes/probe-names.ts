@@ -11,7 +11,6 @@ export const probeNames: readonly string[] = [
   'client.move-waits-for-cut',
   'client.overtaken-dial-wins',
   'client.session-is-renewed',
-  'client.starved-holder-reconnects',
   'consensus.applied-tail-truncated',
   'consensus.fsync-awaits-writers',
   'consensus.handover-begins',
