@@ -66,7 +66,7 @@ export class Heartbeat implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.close())
+    await endBlock(this.#client, this.close())
   }
 
   #stop(): void {

@@ -7,7 +7,6 @@ import { cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { childNamed } from '../foundation/container.ts'
 import { unless } from '../foundation/outcome.ts'
-import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { PersistentNode } from '../node/persistent-node.ts'
 import { withJavaClass } from './java-payload.ts'
@@ -176,6 +175,6 @@ export class Registration<P> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.close())
+    await this.#node[Symbol.asyncDispose]()
   }
 }

@@ -35,7 +35,7 @@ export class Limit implements Disposable {
     this.#subject = subject
     if (deadlineMs !== undefined)
       this.#alarm = optionsClock(clock).wakeAfter(deadlineMs, () => {
-        this.#end(new ZooKeeperError('OperationTimeout', subject))
+        this.end(new ZooKeeperError('OperationTimeout', subject))
       })
     if (signal !== undefined)
       this.until(signal, () => new ZooKeeperError('Aborted', { ...subject, cause: signal.reason }))
@@ -64,7 +64,7 @@ export class Limit implements Disposable {
 
   /** Ends the job, too, when `signal` is aborted. */
   until(signal: AbortSignalLike, error: () => unknown): void {
-    this.#releases.push(onAbort(signal, () => this.#end(error())))
+    this.#releases.push(onAbort(signal, () => this.end(error())))
   }
 
   /** @throws the error that ended the job, if its deadline has passed or one of its signals was aborted */
@@ -153,7 +153,8 @@ export class Limit implements Disposable {
     for (const release of this.#releases.splice(0)) release()
   }
 
-  #end(error: unknown): void {
+  /** Makes the job reject with this error, unless its limit is already reached. */
+  end(error: unknown): void {
     if (this.isOver) return
     this.#error = error
     this.#source.abort(error)

@@ -2,11 +2,12 @@
  * An ephemeral node that represents this process, for example in the queue of a lock. It is watched, so that its loss is noticed.
  *
  * 1. `lost` is aborted when another client deletes the node, and when its session ends. {@link OwnNode.remove} does not abort it.
- * 2. After {@link OwnNode.hold}, `lost` is also aborted when the session's lease ends, which is before the session can expire.
+ * 2. After {@link OwnNode.hold}, `lost` is also aborted before the session can end: when its lease ends, or the client begins to close.
  * 3. When `remove` resolves, the node is gone or will be deleted with its session.
  * 4. A lost node stays until it is removed or its session ends, because its holder may still be working.
  */
 import type { SessionId, SessionLease, Zxid } from '@quorate/client/core'
+import { LockTimes, sharedSessionOf } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from './abort-source.ts'
 import { onDeleted } from './deletion-watches.ts'
@@ -65,7 +66,7 @@ export class OwnNode {
 
   /** @throws ZooKeeperError, or the limit's error; no node is left behind then */
   static async create(zk: BytesClient, node: ProtectedNode, limit: Limit): Promise<OwnNode> {
-    // Opening a lease makes the client limit its pipeline, which would otherwise hold back the first heartbeats.
+    // Opening a lease turns the send window on. A full pipeline would otherwise hold back the first heartbeats.
     leaseLeftMs(zk)
     return new OwnNode(zk, await protectedCreate(zk, node, limit))
   }
@@ -98,14 +99,17 @@ export class OwnNode {
    * @throws ZooKeeperError, or RecipeError LockLost
    */
   async confirm(limit: Limit): Promise<void> {
-    while (leaseLeftMs(this.zk) < this.zk.timeout / 4)
+    while (leaseLeftMs(this.zk) < this.zk.timeout * LockTimes.notice)
       await limit.resultOf(this.zk.sync(this.path, limit.call))
     this.check()
   }
 
   /** Marks the node as holding a resource. With the policy 'lease', this opens a lease on the session. */
   hold(policy: LossPolicy = 'lease'): void {
-    if (policy !== 'lease' || this.lost.aborted || this.isRemoved) return
+    if (!this.isHeld) return
+    const stop = sharedSessionOf(this.zk)?.onClosing(() => this.#lose('the client was closed'))
+    if (stop !== undefined) this.#releases.push(stop)
+    if (policy !== 'lease' || this.lost.aborted) return
     this.#lease ??= this.zk.sessionLease(() => this.#leaseEnded())
     this.#checkLease()
   }
@@ -180,7 +184,7 @@ export class OwnNode {
   #lose(why: string, cause?: unknown): void {
     if (this.isRemoved || this.lost.aborted) return
     this.#stop()
-    const message = `${this.path} is no longer held: ${why}. Stop the work that it protects, release it, and acquire it again.`
+    const message = `${this.path} is no longer held: ${why}. Stop the work that it protects, and release it before you acquire it again.`
     this.#lost.abort(new RecipeError('LockLost', { path: this.path, message, cause }))
   }
 

@@ -7,6 +7,7 @@
  * 3. A check should set no watch, because a server at its limit refuses even one that exists.
  */
 import type { Alarm } from '@quorate/client/core'
+import { LockTimes } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
 import type { OneTimeEvent } from './one-time-event.ts'
@@ -21,7 +22,7 @@ interface Check {
 const checksPerRoundMax = 128
 
 export function recheckIntervalMs(zk: BytesClient): number {
-  return zk.timeout / 2
+  return zk.timeout * LockTimes.recheck
 }
 
 class Rechecks {

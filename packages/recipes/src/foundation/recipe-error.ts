@@ -18,10 +18,15 @@ export type RecipeErrorCode =
    * The error carries its bytes.
    */
   | 'ItemInDoubt'
-  /** A lock, lease or leadership is lost or may be lost. Stop the work that it protects. */
+  /** A lock, lease or leadership is lost or may be lost. Stop the work that it protects, and release it. */
   | 'LockLost'
   /** A service has no available instance. */
   | 'NoInstance'
+  /**
+   * A lock was lost and never released, so its node blocks every client. The error appears as a process warning, and rejects the same
+   * client's `acquire`. Release a lost lock before you acquire it again, or use `run`.
+   */
+  | 'NotReleased'
   /** The configuration recipe has neither a valid value nor a default. */
   | 'NoValue'
   /** The requested version is not in the configuration's history. */

@@ -7,8 +7,8 @@
  * removal replaces that background work. If the node is a contender's, and its removal stays denied for a session timeout, the client
  * gives its session up, because nothing else frees that place.
  */
-import { childPath, type Stat } from '@quorate/client/core'
-import { abandonSession } from '@quorate/client/internal-core'
+import { type CallOptions, childPath, type Stat } from '@quorate/client/core'
+import { LockTimes, sharedSessionOf } from '@quorate/client/internal-core'
 import { type AbortSource, abortSource } from './abort-source.ts'
 import type { BytesClient } from './bytes-client.ts'
 import {
@@ -39,16 +39,17 @@ export function givingUpSession(zk: BytesClient, path: string): OnRefused {
   return (error) => {
     const nowMs = zk.world.clock.nowMs()
     deniedAtMs = refusalOf(error) === 'denial' ? Math.min(deniedAtMs, nowMs) : Infinity
-    if (nowMs - deniedAtMs >= zk.timeout && sessionOf(zk) === session) abandonSession(zk, path)
+    if (nowMs - deniedAtMs >= zk.timeout * LockTimes.leftover && sessionOf(zk) === session)
+      sharedSessionOf(zk)?.session.abandon(path)
   }
 }
 
 /** Deletes the node. Also resolves if the node is already gone or the session has ended. */
 export function removeNode(zk: BytesClient, path: string, onRefused?: OnRefused): Promise<void> {
-  return persist(zk, { name: path, onRefused }, () =>
-    zk.delete(path).catch(async (error: unknown) => {
+  return persist(zk, { name: path, onRefused }, (call) =>
+    zk.delete(path, call).catch(async (error: unknown) => {
       // A missing grant is reported for a missing node too.
-      if (codeOf(error) !== 'NoAuth' || (await zk.exists(path).catch(() => {})) !== null)
+      if (codeOf(error) !== 'NoAuth' || (await zk.exists(path, call).catch(() => {})) !== null)
         throw error
     }),
   )
@@ -64,20 +65,20 @@ export function removeNodeIf(
   isOurs: (stat: Stat) => boolean,
   removal: Removal = { name: path },
 ): Promise<void> {
-  return persist(zk, removal, async () => {
-    await zk.sync(path)
-    const stat = await zk.exists(path)
-    if (stat !== null && isOurs(stat)) await zk.delete(path)
+  return persist(zk, removal, async (call) => {
+    await zk.sync(path, call)
+    const stat = await zk.exists(path, call)
+    if (stat !== null && isOurs(stat)) await zk.delete(path, call)
   })
 }
 
 /**
- * Runs the cleanup at the end of a `using` block. It ignores temporary errors, so that they do not mask the block's own outcome. The
- * removal completes once a server accepts writes again.
+ * Waits for the cleanup at the end of a `using` block. It ignores temporary errors, so that they do not mask the block's own outcome, and
+ * does not wait out an outage. The removal completes once a server accepts writes again.
  */
-export async function endBlock(tidyUp: () => Promise<void>): Promise<void> {
+export async function endBlock(zk: BytesClient, cleanup: Promise<void>): Promise<void> {
   try {
-    await tidyUp()
+    await (sharedSessionOf(zk)?.cleanup.wait(cleanup) ?? cleanup)
   } catch (error) {
     if (!mayPass(error)) throw error
   }
@@ -91,10 +92,10 @@ export async function removeProtected(
   onRefused?: OnRefused,
 ): Promise<void> {
   try {
-    await persist(zk, { name: `${childPath(parent, prefix)}*`, onRefused }, async () => {
-      await zk.sync(parent)
-      for (const name of await zk.children(parent))
-        if (name.startsWith(prefix)) await zk.delete(childPath(parent, name))
+    await persist(zk, { name: `${childPath(parent, prefix)}*`, onRefused }, async (call) => {
+      await zk.sync(parent, call)
+      for (const name of await zk.children(parent, call))
+        if (name.startsWith(prefix)) await zk.delete(childPath(parent, name), call)
     })
   } catch {
     // A refused removal continues in the background.
@@ -111,15 +112,22 @@ const refusedByClient = new WeakMap<BytesClient, Map<string, BackgroundRemoval>>
 async function persist(
   zk: BytesClient,
   removal: Removal,
-  remove: () => Promise<void>,
+  remove: (call: CallOptions) => Promise<void>,
 ): Promise<void> {
   const session = sessionOf(zk)
   const attempt = async (): Promise<unknown> => {
+    // A renewing client would take the calls over into its next session, which it may not get for a long time.
+    const expiry = abortSource()
+    const stopListening = zk.on('state', ({ state }) => {
+      if (state === 'expired') expiry.abort()
+    })
     try {
-      return await remove()
+      return await remove({ signal: expiry.signal })
     } catch (error) {
-      const isGone = codeOf(error) === 'NoNode' || isSessionOver(error) || sessionOf(zk) !== session
-      return isGone ? undefined : error
+      const isOver = expiry.signal.aborted || isSessionOver(error) || sessionOf(zk) !== session
+      return isOver || codeOf(error) === 'NoNode' ? undefined : error
+    } finally {
+      stopListening()
     }
   }
   const earlier = refusedByClient.get(zk)?.get(removal.name)

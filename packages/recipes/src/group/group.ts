@@ -7,7 +7,6 @@ import { cache, type Cache } from '../cache/cache.ts'
 import type { CacheChanges } from '../cache/cache-change.ts'
 import type { AnyZooKeeper } from '../foundation/bytes-client.ts'
 import { childNamed, nameOf } from '../foundation/container.ts'
-import { endBlock } from '../foundation/removal.ts'
 import { type PersistentNode, persistentNode } from '../node/persistent-node.ts'
 
 /** Options of {@link group} and {@link groupMember}. */
@@ -97,7 +96,7 @@ export class Group<V> implements AsyncIterable<ReadonlyMap<string, V>>, AsyncDis
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.close())
+    await this.close()
   }
 }
 
@@ -136,6 +135,14 @@ export class GroupMember<V> extends Group<V> {
   override async close(): Promise<void> {
     try {
       await this.#node.close()
+    } finally {
+      await super.close()
+    }
+  }
+
+  override async [Symbol.asyncDispose](): Promise<void> {
+    try {
+      await this.#node[Symbol.asyncDispose]()
     } finally {
       await super.close()
     }

@@ -107,7 +107,7 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.close())
+    await endBlock(bytesClient(this.#zk), this.close())
   }
 
   #identifierOf(name: string, value: string): string | undefined {

@@ -9,6 +9,7 @@ import { type CallOptions, childPath, ZooKeeperError } from '@quorate/client/cor
 import { type AbortSource, abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
+import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
 import { optionsClock } from '../foundation/options-clock.ts'
 import { mayPass, mayResume, pause, refusalOf, Setbacks } from '../foundation/outcome.ts'
@@ -92,6 +93,8 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
   #changedAtMs: number
   #locks: HeldLock<'bytes'>[] = []
   #share: AbortSource | undefined
+  /** Resolves when the body of the `for await` loop has ended. Undefined if none is running. */
+  #loopBody: Promise<void> | undefined
 
   constructor(zk: BytesClient, path: string, options: PartitionerOptions) {
     this.path = path
@@ -138,29 +141,40 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
   /** Yields successive shares until the partitioner is closed. Leaving the loop closes it. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Share, undefined, undefined> {
     try {
-      while (!this.#closing.signal.aborted) yield await this.next()
+      while (!this.#closing.signal.aborted) {
+        const share = await this.next()
+        const body = Promise.withResolvers<void>()
+        this.#loopBody = body.promise
+        try {
+          yield share
+        } finally {
+          this.#loopBody = undefined
+          body.resolve()
+        }
+      }
     } catch (error) {
       if (!this.#closing.signal.aborted) throw error
     } finally {
       // Close here, because the caller often has no other reference. Items would stay assigned to a member that no longer works on them.
-      await endBlock(() => this.close())
+      await endBlock(this.#zk, this.close())
     }
     return undefined
   }
 
-  /** Releases the current share and leaves the group. */
+  /** Ends the current share and leaves the group. A running loop body keeps the share's locks until it ends. */
   async close(): Promise<void> {
     this.#closing.abort(new Error('The partitioner was closed.'))
     this.#share?.abort(this.#closing.signal.reason)
     try {
-      await this.#release()
+      if (this.#loopBody === undefined) await this.#release()
     } finally {
       await this.#party.close()
     }
   }
 
+  /** Also waits for a running loop body, because closing the client next would free its locks. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.close())
+    await Promise.all([endBlock(this.#zk, this.close()), this.#loopBody])
   }
 
   async #follow(): Promise<void> {
@@ -188,16 +202,13 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
       await this.#condition.within(limit, () => this.#members.includes(this.identifier))
       const leftMs = this.#changedAtMs + this.#settleMs - clock.nowMs()
       if (leftMs <= 0) return
-      let isDue = false
-      const alarm = clock.wakeAfter(leftMs, () => {
-        isDue = true
-        this.#condition.check()
-      })
-      try {
-        await this.#condition.within(limit, () => isDue)
-      } finally {
-        alarm.cancel()
-      }
+      using settling = new Limit(
+        limit.clock,
+        { deadlineMs: leftMs },
+        { op: 'next', path: this.path },
+      )
+      onAbort(settling.signal, () => this.#condition.check())
+      await this.#condition.within(limit, () => settling.isOver)
     }
   }
 
@@ -218,6 +229,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
       for (const item of items) {
         const path = childPath(childPath(this.path, 'locks'), item)
         const held = await new Mutex(this.#zk, path, { layout: 'kazoo' }).acquire(attempt.call)
+        willBeReleased(held)
         this.#locks.push(held)
         onAbort(held.lost, () => share.abort(held.lost.reason))
       }

@@ -24,7 +24,7 @@ import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { mayResume, pause, sessionOf, Setbacks } from '../foundation/outcome.ts'
 import type { LossPolicy, OwnNode } from '../foundation/own-node.ts'
 import { curatorPrefix } from '../foundation/protected-create.ts'
-import { removeProtected } from '../foundation/removal.ts'
+import { endBlock, removeProtected } from '../foundation/removal.ts'
 import { HeldLock } from '../lock/held-lock.ts'
 import {
   type Contender,
@@ -60,7 +60,8 @@ const following = { isLeader: false } as const
 /**
  * Elects one leader among the participants, in the order in which they joined. A leader stays in
  * office until it resigns, closes the latch or loses its session. A latch that loses the leadership
- * rejoins the election automatically. Compatible with Curator's LeaderLatch.
+ * rejoins the election automatically, so a rival can lead while this process's work is still
+ * stopping. `LeaderSelector` waits for that work. Compatible with Curator's LeaderLatch.
  */
 export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposable {
   readonly path: string
@@ -157,7 +158,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close()
+    await endBlock(this.#client, this.close())
   }
 
   async #run(onQueued: () => void): Promise<void> {

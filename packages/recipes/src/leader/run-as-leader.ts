@@ -5,6 +5,7 @@
  */
 import type { CallOptions, ClientCodec, ZooKeeper, Zxid } from '@quorate/client/core'
 import { abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
+import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import type { GuardedWriter } from '../lock/guarded-writer.ts'
 import type { HeldLock } from '../lock/held-lock.ts'
 import type { LockOptions } from '../lock/lock.ts'
@@ -58,6 +59,7 @@ export async function carryOut<C extends ClientCodec, R>(
   task: (leadership: Leadership<C>) => Promise<R> | R,
   stop: CallOptions['signal'],
 ): Promise<R> {
+  willBeReleased(held)
   const source = abortSource()
   const { guarded, lost, path, token } = held
   const releases = [onAbort(lost, () => source.abort(lost.reason))]

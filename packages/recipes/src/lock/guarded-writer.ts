@@ -140,7 +140,7 @@ export class GuardedWriter<C extends ClientCodec> {
 
   #lostError({ path }: Guard, why: string, cause: unknown): RecipeError {
     codeProbe('lock.guarded-write-refused')
-    const message = `${path} is no longer held, so nothing was written: ${why}. Acquire the lock again before retrying.`
+    const message = `${path} is no longer held, so nothing was written: ${why}. Release the lock, and then acquire it again before you retry.`
     return new RecipeError('LockLost', { path, message, cause })
   }
 }

@@ -2,6 +2,7 @@
 import type { CallOptions, ClientCodec, ZooKeeper, Zxid } from '@quorate/client/core'
 import { assertInvariant, isSimulated } from '@quorate/client/internal-core'
 import type { Signal } from '../foundation/abort-source.ts'
+import { expectRelease, willBeReleased } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
 import { type OwnNode, releasedError } from '../foundation/own-node.ts'
 import { endBlock } from '../foundation/removal.ts'
@@ -43,6 +44,7 @@ export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
     this.#node = node
     this.#giveBack = giveBack
     this.guarded = new GuardedWriter(zk, [this])
+    expectRelease(this, node)
   }
 
   /** The path of the ephemeral node that represents this holder. */
@@ -82,12 +84,14 @@ export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
   async release(options: CallOptions = {}): Promise<void> {
     const { path } = this
     using limit = new Limit(this.#node.zk.world.clock, options, { op: 'release', path })
+    willBeReleased(this)
     this.#release = this.#release?.catch(() => this.#node.remove()) ?? this.#giveBack()
     await limit.join(this.#release)
   }
 
+  /** Releases the lock. During an outage it waits for a few seconds, and the release then continues in the background. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.release())
+    await endBlock(this.#node.zk, this.release())
   }
 
   /**

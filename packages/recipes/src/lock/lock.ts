@@ -1,5 +1,6 @@
 /** What all locks have in common. */
 import type { CallOptions, ClientCodec } from '@quorate/client/core'
+import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import type { LossPolicy } from '../foundation/own-node.ts'
 import type { HeldLock } from './held-lock.ts'
 
@@ -36,6 +37,7 @@ export interface Lock<C extends ClientCodec> {
   /**
    * Waits until the lock is granted.
    * @throws ZooKeeperError OperationTimeout, Aborted, or a server error
+   * @throws RecipeError NotReleased if this client has lost the lock and never released it
    */
   acquire(options?: AcquireOptions): Promise<HeldLock<C>>
   /** Acquires the lock if it is available, and returns undefined otherwise. */
@@ -49,5 +51,6 @@ export async function runWith<C extends ClientCodec, R>(
   options?: AcquireOptions,
 ): Promise<R> {
   await using held = await lock.acquire(options)
+  willBeReleased(held)
   return await job(held)
 }

@@ -17,6 +17,7 @@ import {
 } from '@quorate/client/core'
 import { type AbortSource, abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
 import { bytesClient } from '../foundation/bytes-client.ts'
+import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import { endBlock } from '../foundation/removal.ts'
@@ -73,6 +74,7 @@ export class MultiLock<C extends ClientCodec = 'utf8'> {
   /** Acquires the locks, runs `job`, and releases them even if `job` throws. */
   async run<R>(job: (held: HeldLocks<C>) => Promise<R> | R, options?: AcquireOptions): Promise<R> {
     await using held = await this.acquire(options)
+    for (const lock of held.locks) willBeReleased(lock)
     return await job(held)
   }
 
@@ -114,10 +116,12 @@ export class HeldLocks<C extends ClientCodec> implements AsyncDisposable {
   readonly locks: readonly HeldLock<C>[]
   /** Writes to ZooKeeper that the servers reject once any of the locks is lost. */
   readonly guarded: GuardedWriter<C>
+  readonly #zk: ZooKeeper<C>
   readonly #lost: AbortSource = abortSource()
 
   constructor(zk: ZooKeeper<C>, locks: readonly HeldLock<C>[]) {
     this.locks = locks
+    this.#zk = zk
     this.guarded = new GuardedWriter(zk, locks)
     for (const { lost } of locks) onAbort(lost, () => this.#lost.abort(lost.reason))
   }
@@ -151,7 +155,7 @@ export class HeldLocks<C extends ClientCodec> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.release())
+    await endBlock(bytesClient(this.#zk), this.release())
   }
 }
 

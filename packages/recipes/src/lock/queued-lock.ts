@@ -1,6 +1,7 @@
 /** The lock that `Mutex` and both halves of `ReadWriteLock` are built on. */
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
+import { waitsAt } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
 import type { OwnNode } from '../foundation/own-node.ts'
 import { HeldLock } from './held-lock.ts'
@@ -58,6 +59,7 @@ export class QueuedLock<C extends ClientCodec> implements Lock<C> {
   /** For use by other recipes: like {@link acquire}, but returns the lock's node. */
   async reach(options: AcquireOptions, onListed: () => void = () => {}): Promise<OwnNode> {
     using limit = this.#limit('acquire', options)
+    using _ = waitsAt(this.#client, this.path, limit)
     const node = await reachFront(this.#client, { ...this.#place(), onListed }, limit)
     node.hold(this.#options.lossPolicy)
     return node

@@ -71,7 +71,7 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
     try {
       // If the write lock still exists after the read lock's node was created, no other writer got in between.
       if ((await this.#client.exists(path, limit.call)) === null) {
-        const message = `The write lock ${path} was lost before it could be downgraded. Acquire it again.`
+        const message = `The write lock ${path} was lost before it could be downgraded. Release it before you acquire it again.`
         throw new RecipeError('LockLost', { path, message })
       }
       // The write lock stays if the read lock is already lost, for example because its node cannot be watched.

@@ -30,7 +30,8 @@ interface Attempt {
 
 /**
  * A mutex that its holder may acquire again. The holder is this object: all code that shares the
- * object shares the lock. The lock is released when every acquisition has been released.
+ * object shares the lock. Unlike Curator's InterProcessMutex, which admits one thread, it therefore
+ * admits all concurrent callers in this process. The lock is released when every acquisition has been released.
  */
 export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   readonly path: string

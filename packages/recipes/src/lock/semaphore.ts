@@ -10,6 +10,7 @@ import { abortSource } from '../foundation/abort-source.ts'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { ensureContainer } from '../foundation/container.ts'
 import { onDeleted } from '../foundation/deletion-watches.ts'
+import { waitsAt } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { codeOf } from '../foundation/outcome.ts'
@@ -56,6 +57,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
 
   async acquire(options: AcquireOptions = {}): Promise<HeldLock<C>> {
     using limit = this.#limit('acquire', options)
+    using _ = waitsAt(this.#client, this.#leases, limit)
     for (;;) {
       const turn = await reachFront(this.#client, this.#turnPlace(), limit)
       const held = await this.#takeLease(turn, limit, { waits: true })

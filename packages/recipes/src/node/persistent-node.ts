@@ -177,7 +177,7 @@ export class PersistentNode<V> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.close())
+    await endBlock(this.#zk, this.close())
   }
 
   async #close(): Promise<void> {
@@ -185,7 +185,8 @@ export class PersistentNode<V> implements AsyncDisposable {
     await this.#keeping
     // The reply to a create may have been lost, so only the servers know whether this client owns a node.
     if (!this.#mayBeOurs || hasEnded(this.#zk)) return
-    const { with: other } = this.#settings
+    const { mode, with: other } = this.#settings
+    if (mode.ephemeral && sessionOf(this.#zk) === undefined) return
     if (other !== undefined) await removeNode(this.#zk, other.path)
     await removeNodeIf(this.#zk, this.path, (stat) => this.#isOurs(stat))
   }

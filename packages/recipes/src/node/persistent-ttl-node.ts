@@ -121,7 +121,7 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.close())
+    await endBlock(this.#zk, this.close())
   }
 
   async #touch(): Promise<void> {

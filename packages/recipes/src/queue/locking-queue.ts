@@ -20,6 +20,7 @@ import type { Signal } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'
 import { ensurePersistent } from '../foundation/container.ts'
+import { expectRelease } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
 import {
   codeOf,
@@ -281,6 +282,7 @@ export class TakenItem<V> implements AsyncDisposable {
     this.#bytes = bytes
     this.#codec = codec
     this.#done = done
+    expectRelease(this, lock.node)
   }
 
   /**
@@ -323,7 +325,7 @@ export class TakenItem<V> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await endBlock(() => this.release())
+    await endBlock(this.#lock.zk, this.release())
   }
 
   #free(): Promise<void> {
