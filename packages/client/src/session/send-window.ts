@@ -12,7 +12,12 @@ import { isSimulated } from '@quorate/protocol/internal'
 import type { Call } from '../calls/call.ts'
 import type { Clock } from '../world.ts'
 import { LockTimes } from './lock-times.ts'
-import type { SessionTimes } from './session-times.ts'
+import type { SessionLeases } from './session-lease.ts'
+
+interface Times {
+  readonly timeoutMs: number
+  readonly leases: SessionLeases
+}
 
 /** The first round, per second of the timeout. It takes half the timeout at 125 ms per read, or at 32 KB/s. */
 const firstReads = 4
@@ -40,11 +45,11 @@ class Allowance {
 
 export class SendWindow {
   readonly #clock: Clock
-  readonly #times: SessionTimes
+  readonly #times: Times
   readonly #reads: Allowance
   readonly #writes: Allowance
 
-  constructor(clock: Clock, times: SessionTimes) {
+  constructor(clock: Clock, times: Times) {
     this.#clock = clock
     this.#times = times
     this.#reads = new Allowance((firstReads * times.timeoutMs) / 1_000)
