@@ -20,7 +20,7 @@ const consensus = [
   assembly,
   source('consensus'),
   source('protocol', 'peer'),
-  source('replica', 'composition hold member roles'),
+  source('replica', 'composition hold member roles sessions'),
   source('server', 'ensemble membership-store network/peer-ports'),
 ]
 const requests = [
@@ -131,7 +131,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/directory': [files, space],
   'interop/disaster': [backups, source('cli', 'export import')],
   'interop/distance': consensus,
-  'interop/floods': [source('cli', 'traffic'), source('replica', 'admission connection front'), source('server', 'event-loop')],
+  'interop/floods': [source('cli', 'traffic'), source('replica', 'admission connection front sessions'), source('server', 'event-loop')],
   'interop/foreign': [requests, monitoring, source('cli', 'ensemble'), 'README.md', 'docs/getting-started.md'],
   'interop/forget': [history, source('cli', 'scripting'), source('replica', 'access'), source('server', 'forget')],
   'interop/health': [monitoring, source('server', 'disk event-loop')],
@@ -145,7 +145,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/metrics': [monitoring, source('admin', 'metrics'), 'deploy/grafana', 'deploy/prometheus'],
   'interop/migration': [consensus, source('config'), 'docs/guides/migrate-from-apache.md'],
   'interop/mirror': [history, source('client', 'changes')],
-  'interop/mixed': [consensus, maintenance, source('replica', 'access sessions')],
+  'interop/mixed': [consensus, maintenance, source('replica', 'access')],
   'interop/mixed-sync': [consensus, source('cluster', 'peer-proof'), source('log', 'transfer')],
   'interop/mixes': consensus,
   'interop/observer-masters': consensus,

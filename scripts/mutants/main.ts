@@ -14,7 +14,7 @@ import { type Mutant, mutantsOf, withSwitches } from './edits.ts'
 const safetyCode = [
   'packages/consensus/src/**/*.ts',
   'packages/log/src/{{recovery,damage}/**/*,txn-log/{torn-tail,truncate-log}}.ts',
-  'packages/replica/src/{{persistence,roles,sessions,hold,access}/**/*,front/session-leases}.ts',
+  'packages/replica/src/{persistence,roles,sessions,hold,access}/**/*.ts',
   'packages/{client/src/session,recipes/src/lock}/**/*.ts',
 ]
 const nearbyTests = [

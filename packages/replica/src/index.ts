@@ -7,7 +7,7 @@ export type {
   ServiceObserver,
   SessionEnding,
   SessionHolder,
-} from './sessions/service-observer.ts'
+} from './monitoring/service-observer.ts'
 export type { ReleaseReason } from './hold/release-reason.ts'
 export type { SessionPasswords } from './sessions/session-passwords.ts'
 export type { ClientLink, ReplicaReport } from './driver-port.ts'

@@ -11,7 +11,7 @@ import type { AuditSink } from './audit/audit-event.ts'
 import type { ChangeLimits } from './change-streams/serving/change-source.ts'
 import type { Thresholds } from './front/thresholds.ts'
 import type { GroupMode } from './group/group-mode.ts'
-import type { ServiceObserver } from './sessions/service-observer.ts'
+import type { ServiceObserver } from './monitoring/service-observer.ts'
 import type { SessionPasswords } from './sessions/session-passwords.ts'
 import type { MemoryPressure } from './memory/memory-pressure.ts'
 

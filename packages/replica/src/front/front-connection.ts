@@ -32,7 +32,7 @@ import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import { ReplyAccount } from './reply-account.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
-import { SessionLease, type SessionLeases } from './session-leases.ts'
+import { SessionLease, type SessionLeases } from '../sessions/session-leases.ts'
 import { type SharedBody, UnreadBodies } from './shared-replies.ts'
 import { thresholdDefaults, type Thresholds } from './thresholds.ts'
 

@@ -18,7 +18,7 @@ import type { Load } from '../cold/cold-reads.ts'
 import { Queue } from '../collections/queue.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
-import { SessionConnections } from '../connection/session-connections.ts'
+import { SessionConnections } from '../sessions/session-connections.ts'
 import {
   fenceCxid,
   isClientTxn,

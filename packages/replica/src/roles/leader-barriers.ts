@@ -10,7 +10,7 @@ import { endedFenceCxid, fenceCxid, type OrderedRequest } from '../requests/writ
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import type { AuthorityHost } from './authority.ts'
-import { globalError, type SessionChecks } from './session-checks.ts'
+import { globalError, type SessionChecks } from '../sessions/session-checks.ts'
 
 export interface BarrierParts {
   readonly host: AuthorityHost

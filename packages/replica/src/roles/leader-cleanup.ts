@@ -4,7 +4,7 @@ import type { Tree } from '@quorate/tree'
 import { CleanableScan } from '../cold/cleanable-scan.ts'
 import { NodeCleaner } from './node-cleaner.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
-import { SuspectTtlNodes } from '../sessions/suspect-ttl-nodes.ts'
+import { SuspectTtlNodes } from './suspect-ttl-nodes.ts'
 import type { AuthorityHost } from './authority.ts'
 
 export interface CleanupParts {

@@ -39,7 +39,7 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
-import { expiryGraceMs } from '../front/session-leases.ts'
+import { expiryGraceMs } from '../sessions/session-leases.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import { TransientMap } from '../collections/transient-map.ts'
 import {
@@ -51,8 +51,8 @@ import {
   type Write,
 } from '../requests/write.ts'
 import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
-import { Revalidations } from './revalidations.ts'
-import { isLogged } from './session-checks.ts'
+import { Revalidations } from '../sessions/revalidations.ts'
+import { isLogged } from '../sessions/session-checks.ts'
 import { isWrite, operationOf } from '../front/operations.ts'
 import { endingTimeoutMs, isEndingMark } from '../sessions/ending-mark.ts'
 

@@ -4,9 +4,9 @@
  */
 import type { PlantedFault } from '../planted-fault.ts'
 
-const serverLeases = 'replica/src/front/session-leases.ts'
+const serverLeases = 'replica/src/sessions/session-leases.ts'
 const clientLeases = 'client/src/session/session-lease.ts'
-const leaderSessions = 'replica/src/roles/leader-sessions.ts'
+const leaderSessions = 'replica/src/sessions/leader-sessions.ts'
 
 /** Default seeds must find these, as well as their scenarios. */
 const frequent: readonly PlantedFault[] = [

@@ -26,7 +26,7 @@ export const readFaults: readonly PlantedFault[] = [
       'A leader resumes a session before it has applied what the client saw at a follower.',
     edits: [
       {
-        file: 'replica/src/roles/leader-sessions.ts',
+        file: 'replica/src/sessions/leader-sessions.ts',
         original: 'this.#term.catchUp === undefined',
         planted: 'true',
       },
@@ -38,7 +38,7 @@ export const readFaults: readonly PlantedFault[] = [
       'While an offer is undelivered, no session is resumed until all proposals are committed.',
     edits: [
       {
-        file: 'replica/src/roles/leader-sessions.ts',
+        file: 'replica/src/sessions/leader-sessions.ts',
         original: 'else this.#term.catchUp(reached, session.learnerBits)',
         planted: `else if (this.#term.offeredZxid > this.#parts.tree.lastZxid) this.#term.confirmLeadership(reached)
     else reached()`,

@@ -7,7 +7,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'A leader deletes one ephemeral of an expired session before the others.',
     edits: [
       {
-        file: 'replica/src/roles/leader-sessions.ts',
+        file: 'replica/src/sessions/leader-sessions.ts',
         original: 'const closed = this.expiry.proposing(session)',
         planted: `const { pipeline, tree } = this.#parts
           const first = tree.znodes.ephemeralPaths(session.id).slice(0, 1)
@@ -34,7 +34,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'A new leader does not track the existing sessions.',
     edits: [
       {
-        file: 'replica/src/roles/leader-sessions.ts',
+        file: 'replica/src/sessions/leader-sessions.ts',
         original: '    for (const [id, timeoutMs] of tree.timeoutMsBySession) {\n',
         planted: '    for (const [id, timeoutMs] of []) {\n',
       },
@@ -45,7 +45,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'A new leader expires sessions that it had not heard from before it was elected.',
     edits: [
       {
-        file: 'replica/src/roles/leader-sessions.ts',
+        file: 'replica/src/sessions/leader-sessions.ts',
         original: '      this.#sessions.add(id, timeoutMs, host.nowMs)',
         planted: '      this.#sessions.add(id, timeoutMs, host.nowMs - timeoutMs)',
       },
@@ -56,7 +56,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'A leader never expires a session, so the ephemeral nodes of dead clients remain.',
     edits: [
       {
-        file: 'replica/src/roles/leader-sessions.ts',
+        file: 'replica/src/sessions/leader-sessions.ts',
         original: '  expire(session: Session): void {\n',
         planted:
           '  expire(session: Session): void {\n    return this.#sessions.touch(session, this.#host.nowMs)\n',
@@ -68,7 +68,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'A write is executed although its session has moved to another server.',
     edits: [
       {
-        file: 'replica/src/roles/session-checks.ts',
+        file: 'replica/src/sessions/session-checks.ts',
         original:
           'return isSameOwner(session.owner, owner) ? ErrorCode.Ok : ErrorCode.SessionMoved',
         planted: 'return ErrorCode.Ok',
@@ -80,7 +80,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'A leader answers the revalidations of an Apache learner out of order.',
     edits: [
       {
-        file: 'replica/src/roles/revalidation-answers.ts',
+        file: 'replica/src/sessions/revalidation-answers.ts',
         original: 'learner.needsOrderedRevalidations === true ? learner : id',
         planted: 'id',
       },

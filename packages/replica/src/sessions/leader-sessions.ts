@@ -18,12 +18,12 @@ import { ClientConnection } from '../connection/client-connection.ts'
 import type { GateParts } from '../group/leader-gate.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { serverWrite } from '../requests/write.ts'
-import { reportExpiry, SessionExpiry, type SessionExpiryHost } from '../sessions/session-expiry.ts'
-import type { Session, SessionTracker } from '../sessions/session-tracker.ts'
-import type { AuthorityHost } from './authority.ts'
+import { reportExpiry, SessionExpiry, type SessionExpiryHost } from './session-expiry.ts'
+import type { Session, SessionTracker } from './session-tracker.ts'
+import type { AuthorityHost } from '../roles/authority.ts'
 import { RevalidationAnswers } from './revalidation-answers.ts'
-import type { SessionHolder } from '../sessions/service-observer.ts'
-import { closingTimeoutMs, isEnding, sliceCxid } from '../sessions/ending-mark.ts'
+import type { SessionHolder } from '../monitoring/service-observer.ts'
+import { closingTimeoutMs, isEnding, sliceCxid } from './ending-mark.ts'
 
 export interface LeaderSessionsParts extends Omit<GateParts, 'mode'> {
   readonly options: ReplicaOptions

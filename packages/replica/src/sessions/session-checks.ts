@@ -11,9 +11,9 @@ import {
 import { RequestCheck, type Tree } from '@quorate/tree'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { endedFenceCxid, type Write } from '../requests/write.ts'
-import type { LocalSessions } from '../sessions/local-sessions.ts'
-import type { SessionIds } from '../sessions/session-ids.ts'
-import type { Session, SessionHalves, SessionTracker } from '../sessions/session-tracker.ts'
+import type { LocalSessions } from './local-sessions.ts'
+import type { SessionIds } from './session-ids.ts'
+import type { Session, SessionHalves, SessionTracker } from './session-tracker.ts'
 
 export interface SessionChecksParts {
   readonly tree: Tree

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type SessionId, sessionPassword } from '@quorate/protocol'
 import { ping } from '../replica-fixture.ts'
-import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
+import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 
 function comeBack(server: TestServer, sessionId: SessionId, timeOut: number) {
   const client = server.client()

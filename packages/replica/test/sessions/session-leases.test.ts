@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock } from '../../../testkit/src/in-memory/virtual-clock.ts'
-import { SessionLease, SessionLeases } from '../../src/front/session-leases.ts'
+import { SessionLease, SessionLeases } from '../../src/sessions/session-leases.ts'
 
 /** One connection with a timeout of 12 s. */
 function fixture({ isCommitted = true, isStandalone = false } = {}) {

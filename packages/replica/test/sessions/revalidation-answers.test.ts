@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SessionId } from '@quorate/protocol'
-import { RevalidationAnswers } from '../../src/roles/revalidation-answers.ts'
+import { RevalidationAnswers } from '../../src/sessions/revalidation-answers.ts'
 
 /** Asks about the sessions in order, and lets the answers become ready in reverse. @returns the positions, in the order sent */
 function sentOrder(needsOrderedRevalidations: boolean, sessions: readonly bigint[]) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { OpCode } from '@quorate/protocol'
 import { noRecord, ping, sendCreate, type TestClient } from '../replica-fixture.ts'
-import { EnginelessEnsemble } from './engineless-ensemble.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 
 const timeOut = 12_000
 

@@ -30,7 +30,7 @@ import {
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
-import { EnginelessEnsemble } from './engineless-ensemble.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
 const change = { joiningServers: null, leavingServers: '3', newMembers: null, curConfigId: -1 }

@@ -9,7 +9,7 @@ import {
   sessionPassword,
 } from '@quorate/protocol'
 import { closeSession, create, exists, noRecord, ping, sendCreate } from '../replica-fixture.ts'
-import { EnginelessEnsemble } from './engineless-ensemble.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
 const local = { localSessionsEnabled: true }

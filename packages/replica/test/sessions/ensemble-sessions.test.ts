@@ -21,7 +21,7 @@ import {
   sendSync,
   type TestClient,
 } from '../replica-fixture.ts'
-import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
+import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
 

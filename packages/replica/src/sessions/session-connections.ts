@@ -1,8 +1,8 @@
 /** The current connection of each session on this server. */
 import { readInt32, type SessionId, txnSession } from '@quorate/protocol'
 import { TransientMap } from '../collections/transient-map.ts'
-import type { Session } from '../sessions/session-tracker.ts'
-import type { ClientConnection } from './client-connection.ts'
+import type { Session } from './session-tracker.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
 
 export class SessionConnections {
   readonly #connections = new TransientMap<SessionId, ClientConnection>()
