@@ -50,7 +50,11 @@ import { ReplicaStats } from './monitoring/replica-stats.ts'
 import { ReplyOrder } from './connection/reply-order.ts'
 import { RequestRouter, type RouterHost } from './requests/request-router.ts'
 import type { Authority, AuthorityHost } from './roles/authority.ts'
-import type { AnsweredRequest, Disconnection, SessionEnding } from './monitoring/service-observer.ts'
+import type {
+  AnsweredRequest,
+  Disconnection,
+  SessionEnding,
+} from './monitoring/service-observer.ts'
 import type { Session } from './sessions/session-tracker.ts'
 import { PastRules } from './watches/past-rules.ts'
 import type { WatchBudgetHost } from './watches/watch-budget.ts'

@@ -1,6 +1,6 @@
 /**
- * The authority of a leader or a standalone server. It orders the writes of its own clients and those that learners forward, and
- * expires sessions.
+ * The authority of a leader or a standalone server. It orders the writes of its own clients and those that learners forward.
+ * {@link LeaderSessions} tracks and expires the global sessions.
  *
  * 1. Every forwarded request becomes a transaction, if only an error, because the learner waits for one.
  * 2. A session has one owner: the connection or learner that it last connected to. A write from elsewhere fails with SessionMoved.
@@ -40,15 +40,20 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
-import { expiryGraceMs } from '../sessions/session-leases.ts'
-import { Session, type SessionHalves, SessionTracker } from '../sessions/session-tracker.ts'
+import { Session, type SessionHalves, type SessionTracker } from '../sessions/session-tracker.ts'
 import { type OrderedRequest, serverWrite, type Write } from '../requests/write.ts'
 import { type PipelineListener, WritePipeline } from '../requests/write-pipeline.ts'
 import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
 import { LeaderBarriers } from './leader-barriers.ts'
 import { LeaderCleanup } from './leader-cleanup.ts'
 import { LeaderSessions } from '../sessions/leader-sessions.ts'
-import { globalError, hasMoved, isLogged, ownerError, SessionChecks } from '../sessions/session-checks.ts'
+import {
+  globalError,
+  hasMoved,
+  isLogged,
+  ownerError,
+  SessionChecks,
+} from '../sessions/session-checks.ts'
 import { isWrite, isServerWrite } from '../front/operations.ts'
 import { liveTimeoutMs } from '../sessions/ending-mark.ts'
 
@@ -97,11 +102,7 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
     this.#term = parts.term
     this.canWritesPassBarriers = !parts.isStandalone
     this.#logsTakeovers = !parts.isStandalone && options.group === undefined
-    this.confirmsTouches = parts.term.confirmQuorum !== undefined
-    const graceMs = this.confirmsTouches ? expiryGraceMs(options.tickTimeMs) : 0
-    this.#sessions = new SessionTracker(options.tickTimeMs, graceMs)
     this.#locals = new LocalSessions(host, options.tickTimeMs)
-    this.#checks = new SessionChecks({ ...parts, sessions: this.#sessions, locals: this.#locals })
     this.#cleanup = new LeaderCleanup({
       host,
       tree,
@@ -120,6 +121,14 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
       listener: this,
       cold: host.cold,
     })
+    this.#globals = new LeaderSessions({
+      ...parts,
+      pipeline: this.#pipeline,
+      mayExpire: (id) => this.#gate?.mayExpire(id) ?? true,
+    })
+    this.#sessions = this.#globals.tracker
+    this.confirmsTouches = this.#globals.confirmsTouches
+    this.#checks = new SessionChecks({ ...parts, sessions: this.#sessions, locals: this.#locals })
     this.#barriers = new LeaderBarriers({
       ...parts,
       pipeline: this.#pipeline,
@@ -129,12 +138,8 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
       platform: options.platform,
       lengthMax: 2 * options.juteMaxBuffer,
     })
-    const shared = { ...parts, pipeline: this.#pipeline, sessions: this.#sessions }
-    this.#globals = new LeaderSessions({
-      ...shared,
-      mayExpire: (id) => this.#gate?.mayExpire(id) ?? true,
-    })
-    this.#gate = options.group && new LeaderGate({ ...shared, mode: options.group })
+    const gateParts = { ...parts, pipeline: this.#pipeline, sessions: this.#sessions }
+    this.#gate = options.group && new LeaderGate({ ...gateParts, mode: options.group })
   }
 
   get epochZxid(): Zxid {
@@ -235,7 +240,7 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
   }
 
   confirmTouches(confirmed: (graceMs: number) => void): void {
-    this.#term.confirmQuorum!(() => confirmed(this.#sessions.graceMs))
+    this.#globals.confirmTouches(confirmed)
   }
 
   write(request: OrderedRequest, reader: JuteReader): void {
@@ -295,10 +300,7 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
 
   turnEnded(): void {
     this.#locals.turnEnded()
-    if (!this.#globals.expiry.isUnfinished) return
-    this.#globals.expiry.resume(this.#host.nowMs)
-    // A standalone server has already begun this event-loop iteration's fsync, so the closeSession proposals need another iteration.
-    this.#host.requestTurnEnd()
+    this.#globals.turnEnded()
   }
 
   // Calls from the engine.
@@ -328,11 +330,7 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
       if (this.#gate !== undefined && isControl(write.identities)) this.control(write, request.body)
       else if (type === OpCode.createSession) {
         const timeoutMs = liveTimeoutMs(reader.readInt())
-        // Track the session now, because a write of the session may arrive before its createSession is committed.
-        const created = this.#sessions.add(request.session, timeoutMs, this.#host.nowMs)
-        created.owner = learner
-        created.learnerBits |= 1 << learner.serverId
-        created.reportedAtMs = this.#host.nowMs
+        this.#globals.creationForwarded(learner, request.session, timeoutMs)
         this.#pipeline.createSession(write, timeoutMs)
       } else if (type === OpCode.closeSession) {
         if (isUnconditionalClose(request)) session.owner = learner
@@ -373,17 +371,11 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
   // Calls from the write pipeline.
 
   sessionCreated(id: SessionId, connection: ClientConnection | undefined): void {
-    const session = this.#sessions.add(id, this.#tree.timeoutMsBySession.get(id)!, this.#host.nowMs)
-    if (connection === undefined || connection.isClosed) return
-    session.owner = connection
-    this.#host.welcome(connection, session)
+    this.#globals.created(id, connection)
   }
 
   sessionClosed(id: SessionId, request: OrderedRequest | undefined): void {
-    this.#sessions.remove(id)
-    const connection = this.#host.connectionOf(id)
-    if (request !== undefined) this.#order.replyToClose(request, this.#tree)
-    if (connection !== undefined && connection !== request?.connection) connection.close()
+    this.#globals.closed(id, request)
   }
 
   sessionMoved(connection: ClientConnection): void {
@@ -462,10 +454,8 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
    */
   #closeGlobal(write: Write, session: Session, owner: object, claim: LaneClaim | undefined): void {
     const err = this.#gate?.closeError(session.id, claim) ?? ownerError(session, owner)
-    if (err !== ErrorCode.Ok) return this.#pipeline.submitError(write, err)
-    codeProbe('session.close-begins')
-    this.#pipeline.closeSession(write)
-    this.#sessions.setClosing(session)
+    if (err === ErrorCode.Ok) this.#globals.close(write, session)
+    else this.#pipeline.submitError(write, err)
   }
 
   #submitForwarded(
@@ -509,13 +499,7 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
     if (!this.#checks.createsEphemeral(request.type, reader)) return ErrorCode.Ok
     if (!this.#options.localSessionsUpgradingEnabled) return ErrorCode.EphemeralOnLocalSession
     this.#locals.remove(session)
-    session.isLocal = false
-    session.owner = request.connection
-    this.#sessions.adopt(session, this.#host.nowMs)
-    this.#pipeline.createSession(
-      this.#serverWrite(OpCode.createSession, session),
-      session.timeoutMs,
-    )
+    this.#globals.upgrade(request.connection, session)
     return ErrorCode.Ok
   }
 

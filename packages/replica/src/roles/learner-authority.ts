@@ -1,6 +1,6 @@
 /**
  * The authority of a follower or observer. It forwards writes to the leader in order of arrival, and answers them when their transactions
- * are delivered here. The leader also manages the global sessions, and this server reports which of them were active.
+ * are delivered here. {@link LearnerSessions} has this server's part in the global sessions, which the leader manages.
  *
  * 1. For every forwarded request, a transaction with its session and cxid is delivered, in forwarding order. A delivery is therefore
  *    compared only with the oldest waiting request.
@@ -11,7 +11,6 @@
  *    also shows the previous owner's server that it must not resume its connection after a leader change, so it precedes a sync too.
  */
 import type { ForwardedRequest, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
-import { receiptSession } from '@quorate/consensus/internal'
 import {
   assertInvariant,
   encode,
@@ -21,7 +20,6 @@ import {
   OpCode,
   pathRecord,
   pathVersionRequest,
-  readInt32,
   reconfigRequest,
   type SessionId,
   txnSession,
@@ -39,7 +37,6 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
-import { expiryGraceMs } from '../sessions/session-leases.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import { TransientMap } from '../collections/transient-map.ts'
 import {
@@ -51,10 +48,9 @@ import {
   type Write,
 } from '../requests/write.ts'
 import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
-import { Revalidations } from '../sessions/revalidations.ts'
+import { LearnerSessions } from '../sessions/learner-sessions.ts'
 import { isLogged } from '../sessions/session-checks.ts'
 import { isWrite, operationOf } from '../front/operations.ts'
-import { endingTimeoutMs, isEndingMark } from '../sessions/ending-mark.ts'
 
 /** A forwarded request that waits for its transaction. */
 interface Forwarded {
@@ -88,7 +84,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   readonly #sessionIds: SessionIds
   readonly #term: LearnerTerm
   readonly #locals: LocalSessions
-  readonly #revalidations: Revalidations
+  readonly #globals: LearnerSessions
   readonly #check = new RequestCheck()
   readonly #forwarded = new Queue<Forwarded>()
   /**
@@ -99,10 +95,6 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   #forwardedBytes = 0
   /** The callbacks of the syncs that the leader has yet to answer, oldest first. */
   readonly #syncs = new Queue<() => void>()
-  /** The sessions that were active since the last report to the leader. */
-  readonly #touched = new Set<Session>()
-  readonly #receipts = new Queue<(graceMs: number) => void>()
-  #scannedMs = -Infinity
 
   constructor(parts: AuthorityParts & { readonly term: LearnerTerm }) {
     const { host, tree, options } = parts
@@ -113,7 +105,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
     this.#sessionIds = parts.sessionIds
     this.#term = parts.term
     this.#locals = new LocalSessions(host, options.tickTimeMs)
-    this.#revalidations = new Revalidations()
+    this.#globals = new LearnerSessions(parts)
   }
 
   get epochZxid(): Zxid {
@@ -134,7 +126,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   }
 
   get isTurnEndNeeded(): boolean {
-    return this.inFlightCount > 0 || this.#revalidations.count > 0
+    return this.inFlightCount > 0 || this.#globals.isRevalidating
   }
 
   get sessionCount(): number {
@@ -175,18 +167,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
    */
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
     if (this.#locals.reattach(connection, id, timeoutMs)) return
-    const before = this.#revalidations.add(id, { connection, timeoutMs })
-    if (before !== undefined)
-      this.#host.drop(
-        before.connection,
-        'SESSION_MOVED',
-        'The session is reconnecting on another connection',
-      )
-    const ask = (): void => {
-      // The client may have resumed its session on another server by now, and a revalidation would take it away from there.
-      if (connection.isClosed) this.#revalidations.take(id)
-      else this.#term.revalidate(id, timeoutMs)
-    }
+    const ask = this.#globals.reattach(connection, id, timeoutMs)
     const last = this.#lastForwardedBySession.get(id)
     if (last === undefined) return ask()
     codeProbe('role.revalidation-waits')
@@ -194,7 +175,6 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
     last.questions.push(ask)
   }
 
-  /** Does not revalidate the session, which would take it from a server that its client has moved to. */
   resume(connection: ClientConnection): ReleaseReason | undefined {
     const session = connection.session!
     // ClickHouse reads the flags again only in a new session.
@@ -202,11 +182,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
       return 'leader'
     if (session.isLocal) this.#locals.resume(session)
     else if (!isLogged(session, this.#tree, this.#options)) return 'session'
-    else {
-      session.resetTracking()
-      session.needsTakeoverFence = true
-      this.touch(session)
-    }
+    else this.#globals.resume(session)
     return undefined
   }
 
@@ -222,7 +198,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
 
   touch(session: Session): void {
     if (session.isLocal) this.#locals.touch(session)
-    else this.#touched.add(session)
+    else this.#globals.touch(session)
   }
 
   get confirmsTouches(): boolean {
@@ -230,8 +206,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   }
 
   confirmTouches(confirmed: (graceMs: number) => void): void {
-    this.#receipts.push(confirmed)
-    this.#term.reportTouches!()
+    this.#globals.confirmTouches(confirmed)
   }
 
   write(request: OrderedRequest, reader: JuteReader): void {
@@ -320,23 +295,21 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
     const { bytes, zxid } = proposal
     const type = txnType(bytes)
     const head = this.#forwarded.first
-    const endsSession =
-      type === OpCode.closeSession ||
-      (isEndingMark(bytes) && this.#tree.timeoutMsBySession.has(txnSession(bytes)))
+    const endsSession = this.#globals.endsSession(bytes, type)
     const isOwn = head !== undefined && isTxnOf(bytes, head.session, head.cxid, head.type)
     if (isOwn) {
       this.#forwarded.shift()
       this.#forwardedBytes -= head.lengthBytes
       this.#lastForwardedBySession.delete(head.session.id, head)
     }
-    if (endsSession) this.#sessionEnding(bytes, isOwn)
+    if (endsSession) this.#globals.ending(bytes, isOwn)
     this.#tree.apply(bytes, 0, bytes.length)
     this.#host.txnApplied(bytes.length)
     if (isOwn) {
       head.delivered(zxid, type === OpCode.error, bytes)
       for (const ask of head.questions ?? []) ask()
     } else this.#host.otherTxnApplied(bytes)
-    if (endsSession) this.#sessionClosed(txnSession(bytes), isOwn ? head.connection : undefined)
+    if (endsSession) this.#globals.closed(txnSession(bytes), isOwn ? head.connection : undefined)
   }
 
   syncAnswered(): void {
@@ -347,22 +320,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   }
 
   revalidated(id: SessionId, isValid: boolean): void {
-    if (id === receiptSession) {
-      if (isSimulated()) assertInvariant(this.#receipts.length > 0, 'each report has one receipt')
-      const hasGrace = this.#term.hasExpiryGrace === true
-      return this.#receipts.shift()?.(hasGrace ? expiryGraceMs(this.#options.tickTimeMs) : 0)
-    }
-    const asked = this.#revalidations.take(id)
-    if (asked === undefined || asked.connection.isClosed) return
-    if (!isValid) {
-      codeProbe('session.revalidation-refused')
-      this.#host.refuse(asked.connection, id)
-      return
-    }
-    const session = new Session(id, asked.timeoutMs)
-    session.needsTakeoverFence = true
-    this.touch(session)
-    this.#host.welcome(asked.connection, session)
+    this.#globals.revalidated(id, isValid)
   }
 
   /** This cannot close the wrong connection: if the session has reconnected here since, its handshake completes only after this message. */
@@ -372,17 +330,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   }
 
   takeTouches(touch: (session: SessionId, timeoutMs: number) => void): void {
-    // A session whose input this server is not reading counts as active, so that a server stall does not expire it. Closed connections are
-    // skipped, because their session may have reconnected with another timeout.
-    const { nowMs } = this.#host
-    const isScanDue = nowMs - this.#scannedMs >= this.#options.tickTimeMs / 4
-    if (isScanDue) this.#scannedMs = nowMs
-    for (const { session, isClosed } of isScanDue ? this.#host.connections() : []) {
-      if (session === undefined || session.isLocal || isClosed) continue
-      if (this.#host.isInputPaused(session)) this.#touched.add(session)
-    }
-    for (const { id, timeoutMs } of this.#touched) touch(id, timeoutMs)
-    this.#touched.clear()
+    this.#globals.takeTouches(touch)
   }
 
   ticked(): void {
@@ -512,26 +460,6 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
       'SESSION_MOVED',
       'A write arrived after its session had moved to another server',
     )
-  }
-
-  /** A closeSession that the leader proposes itself, on expiry, has the cxid 0. */
-  #sessionEnding(txn: Uint8Array, isOwn: boolean): void {
-    const id = txnSession(txn)
-    const timeoutMs = this.#tree.timeoutMsBySession.get(id)
-    if (timeoutMs === undefined || timeoutMs <= endingTimeoutMs) return
-    const isExpired = !isOwn && readInt32(txn, 8) === 0
-    this.#host.sessionEnding({ id, timeoutMs, isLocal: false, isExpired })
-  }
-
-  /** Closes the connection of a session that has ended. If that connection asked for the close, it is closed after its reply instead. */
-  #sessionClosed(id: SessionId, asker: ClientConnection | undefined): void {
-    // After an early commit, the leader may still answer that the session is alive.
-    const reconnecting = this.#revalidations.latestOf(id)
-    if (reconnecting !== undefined) this.#host.refuse(reconnecting.connection, id)
-    const connection = this.#host.connectionOf(id)
-    if (connection === undefined) return
-    if (connection.session !== undefined) this.#touched.delete(connection.session)
-    if (connection !== asker) connection.close()
   }
 }
 

@@ -15,18 +15,18 @@ import { receiptSession } from '@quorate/consensus/internal'
 import { assertInvariant, OpCode, type SessionId } from '@quorate/protocol'
 import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { ClientConnection } from '../connection/client-connection.ts'
-import type { GateParts } from '../group/leader-gate.ts'
-import type { ReplicaOptions } from '../replica-options.ts'
-import { serverWrite } from '../requests/write.ts'
+import { type OrderedRequest, serverWrite, type Write } from '../requests/write.ts'
+import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { reportExpiry, SessionExpiry, type SessionExpiryHost } from './session-expiry.ts'
-import type { Session, SessionTracker } from './session-tracker.ts'
-import type { AuthorityHost } from '../roles/authority.ts'
+import { expiryGraceMs } from './session-leases.ts'
+import { type Session, SessionTracker } from './session-tracker.ts'
+import type { AuthorityHost, AuthorityParts } from '../roles/authority.ts'
 import { RevalidationAnswers } from './revalidation-answers.ts'
 import type { SessionHolder } from '../monitoring/service-observer.ts'
 import { closingTimeoutMs, isEnding, sliceCxid } from './ending-mark.ts'
 
-export interface LeaderSessionsParts extends Omit<GateParts, 'mode'> {
-  readonly options: ReplicaOptions
+export interface LeaderSessionsParts extends AuthorityParts {
+  readonly pipeline: WritePipeline
   readonly term: LeaderTerm
   readonly isStandalone: boolean
   /** Whether the closeSession of an expired session may be proposed now. */
@@ -35,6 +35,8 @@ export interface LeaderSessionsParts extends Omit<GateParts, 'mode'> {
 
 export class LeaderSessions implements SessionExpiryHost {
   readonly expiry: SessionExpiry
+  /** See `Authority.confirmsTouches`. */
+  readonly confirmsTouches: boolean
   readonly #parts: LeaderSessionsParts
   readonly #host: AuthorityHost
   readonly #term: LeaderTerm
@@ -45,22 +47,28 @@ export class LeaderSessions implements SessionExpiryHost {
   #pausedTotalMs = 0
 
   constructor(parts: LeaderSessionsParts) {
-    const { host, tree } = parts
+    const { host, tree, options } = parts
     this.#parts = parts
     this.#host = host
     this.#term = parts.term
-    this.#sessions = parts.sessions
+    this.confirmsTouches = parts.term.confirmQuorum !== undefined
+    const graceMs = this.confirmsTouches ? expiryGraceMs(options.tickTimeMs) : 0
+    this.#sessions = new SessionTracker(options.tickTimeMs, graceMs)
     this.#tickedAtMs = host.nowMs
-    this.expiry = new SessionExpiry(parts.sessions, this, {
+    this.expiry = new SessionExpiry(this.#sessions, this, {
       cold: host.cold,
-      sliceCost: parts.options.expirySliceCost,
+      sliceCost: options.expirySliceCost,
       ephemeralCountOf: ({ id }) => tree.znodes.ephemeralCountOf(id),
     })
     for (const [id, timeoutMs] of tree.timeoutMsBySession) {
       this.#sessions.add(id, timeoutMs, host.nowMs).learnerBits = -1
       if (isEnding(tree, id)) this.#sessions.setClosing(this.#sessions.get(id)!)
-      parts.options.platform.progressed?.()
+      options.platform.progressed?.()
     }
+  }
+
+  get tracker(): SessionTracker {
+    return this.#sessions
   }
 
   /** Closes the sessions that a 0.7.0 leader has marked. Call it once, after the election. */
@@ -71,6 +79,32 @@ export class LeaderSessions implements SessionExpiryHost {
       const write = serverWrite(OpCode.closeSession, this.#sessions.get(id)!, this.#host.wallMs)
       pipeline.closeSession(mark === closingTimeoutMs ? { ...write, xid: sliceCxid } : write)
     }
+  }
+
+  /** Tracks a learner's new session at once, because a write of the session may arrive before its createSession is committed. */
+  creationForwarded(learner: Learner, id: SessionId, timeoutMs: number): void {
+    const created = this.#sessions.add(id, timeoutMs, this.#host.nowMs)
+    created.owner = learner
+    created.learnerBits |= 1 << learner.serverId
+    created.reportedAtMs = this.#host.nowMs
+  }
+
+  /** A createSession has been applied. @param connection the connection to this server that waits for it, if any */
+  created(id: SessionId, connection: ClientConnection | undefined): void {
+    const timeoutMs = this.#parts.tree.timeoutMsBySession.get(id)!
+    const session = this.#sessions.add(id, timeoutMs, this.#host.nowMs)
+    if (connection === undefined || connection.isClosed) return
+    session.owner = connection
+    this.#host.welcome(connection, session)
+  }
+
+  /** Makes a local session of this server a global one. */
+  upgrade(connection: ClientConnection, session: Session): void {
+    session.isLocal = false
+    session.owner = connection
+    this.#sessions.adopt(session, this.#host.nowMs)
+    const write = serverWrite(OpCode.createSession, session, this.#host.wallMs)
+    this.#parts.pipeline.createSession(write, session.timeoutMs)
   }
 
   /** A follower may have shown the session what is not applied here, even in an event, whose zxid clients do not report (ADR 72). */
@@ -148,10 +182,29 @@ export class LeaderSessions implements SessionExpiryHost {
     this.#sessions.touch(session, this.#host.nowMs, Math.max(timeoutMs, session.latestTimeoutMs))
   }
 
+  /** See `Authority.confirmTouches`. */
+  confirmTouches(confirmed: (graceMs: number) => void): void {
+    this.#term.confirmQuorum!(() => confirmed(this.#sessions.graceMs))
+  }
+
   ticked(): void {
     this.#extendSessionsAfterPause(this.#host.nowMs)
     this.expiry.run(this.#host.nowMs)
     if (isSimulated()) this.#assertTracking()
+  }
+
+  turnEnded(): void {
+    if (!this.expiry.isUnfinished) return
+    this.expiry.resume(this.#host.nowMs)
+    // A standalone server has already begun this event-loop iteration's fsync, so the closeSession proposals need another iteration.
+    this.#host.requestTurnEnd()
+  }
+
+  /** Proposes the close that the session's client has requested. */
+  close(write: Write, session: Session): void {
+    codeProbe('session.close-begins')
+    this.#parts.pipeline.closeSession(write)
+    this.#sessions.setClosing(session)
   }
 
   /** The session's closeSession is applied next. The end of a marked session was reported at its mark. */
@@ -161,6 +214,14 @@ export class LeaderSessions implements SessionExpiryHost {
     const { latestTimeoutMs: timeoutMs, isExpired } = session
     const holder = holderOf(session)
     this.#host.sessionEnding({ id, timeoutMs, isLocal: false, isExpired, holder })
+  }
+
+  /** The session's closeSession has been applied. @param request the request of this server's client that asked for it, if any */
+  closed(id: SessionId, request: OrderedRequest | undefined): void {
+    this.#sessions.remove(id)
+    const connection = this.#host.connectionOf(id)
+    if (request !== undefined) this.#parts.order.replyToClose(request, this.#parts.tree)
+    if (connection !== undefined && connection !== request?.connection) connection.close()
   }
 
   isInputPaused(session: Session): boolean {

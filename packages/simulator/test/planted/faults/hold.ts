@@ -195,10 +195,10 @@ export const holdFaults: readonly PlantedFault[] = [
     scenario: 'delayed-write-after-move',
     edits: [
       {
-        file: learner,
-        original: '      session.resetTracking()\n',
-        planted: `      session.resetTracking()
-      this.#term.revalidate(session.id, session.timeoutMs)
+        file: 'replica/src/sessions/learner-sessions.ts',
+        original: '    session.resetTracking()\n',
+        planted: `    session.resetTracking()
+    this.#term.revalidate(session.id, session.timeoutMs)
 `,
       },
     ],

@@ -27,7 +27,7 @@ const frequent: readonly PlantedFault[] = [
     edits: [
       { file: leaderSessions, original: 'term.confirmQuorum(answer)', planted: 'answer()' },
       {
-        file: 'replica/src/roles/leader-authority.ts',
+        file: leaderSessions,
         original: 'this.#term.confirmQuorum!(() => confirmed(this.#sessions.graceMs))',
         planted: 'confirmed(this.#sessions.graceMs)',
       },

@@ -23,7 +23,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'A follower does not report session activity to its leader.',
     edits: [
       {
-        file: 'replica/src/roles/learner-authority.ts',
+        file: 'replica/src/sessions/learner-sessions.ts',
         original: 'for (const { id, timeoutMs } of this.#touched) touch(id, timeoutMs)',
         planted: '',
       },
