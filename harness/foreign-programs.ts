@@ -17,6 +17,28 @@ export const nettyJars: readonly string[] = [
   'netty-transport-native-unix-common',
 ]
 
+/** What Curator's jars need, by their names in Debian. */
+const curatorJars = [
+  'curator-recipes',
+  'curator-x-discovery',
+  'curator-framework',
+  'curator-client',
+  'zookeeper',
+  'zookeeper-jute',
+  'guava',
+  'failureaccess',
+  'jackson-core',
+  'jackson-databind',
+  'jackson-annotations',
+  'slf4j-api',
+  'slf4j-simple',
+  'netty-handler',
+  'netty-transport',
+  'netty-buffer',
+  'netty-common',
+  ...nettyJars,
+]
+
 export interface JavaOptions {
   /** System properties, without -D. */
   readonly properties?: Readonly<Record<string, string>>
@@ -27,6 +49,11 @@ export interface JavaOptions {
 export function classPath(jars: readonly string[]): string {
   const files = jars.map((jar) => `/usr/share/java/${jar}.jar`)
   return files.filter((file) => existsSync(file)).join(':')
+}
+
+/** The class path of Curator and ZooKeeper's client. `installCurator` installs them. */
+export function curatorClassPath(): string {
+  return classPath(curatorJars)
 }
 
 export function propertyFlags(properties: JavaOptions['properties'] = {}): string[] {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import type { Command } from '../../harness/child-program.ts'
-import { classPath, javaCommand, nettyJars, python } from '../../harness/foreign-programs.ts'
+import { curatorClassPath, javaCommand, python } from '../../harness/foreign-programs.ts'
 import { installCurator } from '../../harness/install.ts'
 import { runProgram } from '../../harness/run-program.ts'
 
@@ -17,28 +17,6 @@ export interface Contention {
 
 const programs = join(import.meta.dirname, 'programs')
 const timeoutMs = 90_000
-
-/** What Curator's jars need, by their names in Debian. */
-const curatorJars = [
-  'curator-recipes',
-  'curator-x-discovery',
-  'curator-framework',
-  'curator-client',
-  'zookeeper',
-  'zookeeper-jute',
-  'guava',
-  'failureaccess',
-  'jackson-core',
-  'jackson-databind',
-  'jackson-annotations',
-  'slf4j-api',
-  'slf4j-simple',
-  'netty-handler',
-  'netty-transport',
-  'netty-buffer',
-  'netty-common',
-  ...nettyJars,
-]
 
 export async function runKazoo(contention: Contention): Promise<void> {
   await runContender('kazoo_contender.py', contention)
@@ -62,7 +40,7 @@ export function clientCommand(sourceFile: string, args: readonly string[]): Comm
   installCurator()
   if (sourceFile.endsWith('.py')) return { command: python, args: [sourceFile, ...args] }
   const properties = { 'org.slf4j.simpleLogger.defaultLogLevel': 'warn' }
-  return javaCommand(['-cp', classPath(curatorJars), sourceFile, ...args], { properties })
+  return javaCommand(['-cp', curatorClassPath(), sourceFile, ...args], { properties })
 }
 
 async function runContender(program: string, contention: Contention): Promise<void> {
