@@ -26,6 +26,7 @@ const benchmarks: ProgramTable = {
   standalone: { script: 'apache/standalone.ts', summary: 'one server against ZooKeeper' },
   ensembles: { script: 'apache/ensembles.ts', summary: 'three servers against ZooKeeper' },
   clients: { script: 'client/clients.ts', summary: 'the client against other Node clients' },
+  holder: { script: 'client/holder.ts', summary: 'a distant lock holder against Curator' },
   pending: { script: 'client/pending.ts', summary: 'memory per pending call', ...exposesGc },
   cache: { script: 'client/cache.ts', summary: 'a cache of a million nodes', ...exposesGc },
   consensus: { script: 'in-process/consensus.ts', summary: 'the Zab engine alone', ...exposesGc },

@@ -80,7 +80,7 @@ export function parseOptions<Own extends Readonly<Record<string, Declaration>>>(
   const all = {
     ...own,
     fsyncMs: zeroOrMore(0),
-    rttMs: zeroOrMore(0),
+    rttMs: own['rttMs'] ?? zeroOrMore(0),
     scratch: tmpdir(),
     results: resultsDirectory,
     output: '',
