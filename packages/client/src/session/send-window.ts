@@ -25,9 +25,8 @@ const firstBytes = 16_000
 
 /** The calls that were in flight when another had to wait. */
 interface Round {
-  /** When the oldest of them was sent, so that the rate is never overestimated. */
-  readonly sinceMs: number
-  readonly cost: number
+  /** Newest first. */
+  readonly calls: readonly { readonly sentAtMs: number; readonly cost: number }[]
   unanswered: number
 }
 
@@ -65,12 +64,13 @@ export class SendWindow {
       allowance.limit = allowance.first
       allowance.round = undefined
     }
-    const cost = allowance.inFlight
-    if (cost < allowance.limit) return true
+    if (allowance.inFlight < allowance.limit) return true
     allowance.round ??= {
-      sinceMs: inFlight.values().next().value!.sentAtMs,
-      cost,
-      unanswered: cost,
+      calls: [...inFlight.values()]
+        .filter((it) => this.#allowanceOf(it) === allowance)
+        .map((it) => ({ sentAtMs: it.sentAtMs, cost: costOf(it) }))
+        .toReversed(),
+      unanswered: allowance.inFlight,
     }
     return false
   }
@@ -93,8 +93,8 @@ export class SendWindow {
     for (const allowance of [this.#reads, this.#writes]) {
       const { round } = allowance
       if (round === undefined || round.unanswered > 0) continue
-      const costPerMs = round.cost / (this.#clock.nowMs() - round.sinceMs)
-      allowance.limit = costPerMs * this.#times.timeoutMs * LockTimes.round
+      allowance.limit =
+        costPerMs(round, this.#clock.nowMs()) * this.#times.timeoutMs * LockTimes.round
       allowance.round = undefined
     }
   }
@@ -102,6 +102,17 @@ export class SendWindow {
   #allowanceOf(call: Call): Allowance {
     return call.operation.isWrite ? this.#writes : this.#reads
   }
+}
+
+/** The highest rate that the round proves: everything that was sent since some call has been completed by now. */
+function costPerMs({ calls }: Round, nowMs: number): number {
+  let completed = 0
+  let rate = 0
+  for (const { sentAtMs, cost } of calls) {
+    completed += cost
+    if (cost > 0) rate = Math.max(rate, completed / (nowMs - sentAtMs))
+  }
+  return rate
 }
 
 /** Heartbeats and other requests of the connection itself have no `bytes`, and so cost nothing. */

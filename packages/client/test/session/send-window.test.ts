@@ -47,12 +47,20 @@ describe('the send window', () => {
     assert.deepEqual(await roundTrips(150), [3, 37])
   })
 
-  it('measures a burst from the oldest call in flight', async () => {
+  it('is not slowed down by an older call in flight', async () => {
     await leaseOn()
     start(1, read)
     await world.advance(1_000)
-    start(1_000, read)
-    assert.deepEqual(await roundTrips(500), [120, 600, 281])
+    start(3_000, read)
+    assert.deepEqual(await roundTrips(500), [120, 1_785, 1_096])
+  })
+
+  it('does not overestimate the rate of an upload that was nearly complete', async () => {
+    await leaseOn()
+    start(1, write(470_000))
+    await world.advance(7_000)
+    start(100, write(20_000))
+    assert.deepEqual((await roundTrips(500)).slice(0, 2), [2, 25])
   })
 
   it('counts the time that the application spends on the replies', async () => {
