@@ -47,6 +47,8 @@ export abstract class ApplicationProcess implements ClientProcess {
   protected isStopping = false
   /** Whether the process is asked to move between servers. */
   protected movesAround: boolean
+  /** Whether the process is in a synchronous step, which must end before it loses its grants. */
+  protected isInStep = false
   readonly #moveRandom: Prng
   /** The taps of connections that may still be open. */
   #taps: ConnectionTap[] = []
@@ -148,14 +150,20 @@ export abstract class ApplicationProcess implements ClientProcess {
     })
   }
 
-  protected holds(zk: ZooKeeper, pathPrefix: string, grant: Grant): void {
-    reportHolding({ ...this.parts, host: this.host, zk }, pathPrefix, grant)
+  protected holds(
+    zk: ZooKeeper,
+    pathPrefix: string,
+    grant: Grant,
+    isWorking?: () => boolean,
+  ): void {
+    const activity = { isWorking, isInStep: () => this.isInStep }
+    reportHolding({ ...this.parts, host: this.host, zk }, pathPrefix, grant, activity)
   }
 
   /** Like {@link holds}, for a job that runs until the result is disposed of. */
   protected worksUnder(zk: ZooKeeper, pathPrefix: string, grant: Grant): Disposable {
     let isWorking = true
-    reportHolding({ ...this.parts, host: this.host, zk }, pathPrefix, grant, () => isWorking)
+    this.holds(zk, pathPrefix, grant, () => isWorking)
     return { [Symbol.dispose]: () => void (isWorking = false) }
   }
 

@@ -5,6 +5,7 @@
  * 2. A paused process runs no code. It answers with `isHeld` when it resumes, before any of its timers.
  */
 import type { AbortSignalLike, SessionId, ZooKeeper } from '@quorate/client/core'
+import type { Holding } from '../history/observation.ts'
 import type { Host } from '../host.ts'
 import type { PromiseTurns } from '../promise-turns.ts'
 import type { World } from '../world.ts'
@@ -26,13 +27,13 @@ export function reportHolding(
   holder: Holder,
   pathPrefix: string,
   grant: Grant,
-  isWorking?: () => boolean,
+  activity: Pick<Holding, 'isWorking' | 'isInStep'>,
 ): void {
   const { host, world, turns, zk } = holder
   const { life, name: client } = host
   const session = BigInt.asUintN(64, zk.sessionId ?? 0n) as SessionId
   const report = (isBelieved: () => boolean): void =>
-    world.observe({ type: 'holding', client, session, pathPrefix, isBelieved, isWorking })
+    world.observe({ type: 'holding', client, session, pathPrefix, isBelieved, ...activity })
   const isHeld = (): boolean => grant.isHeld ?? !grant.lost.aborted
   const answerLate = (): void => {
     turns.begin()

@@ -399,6 +399,8 @@ export interface Holding {
   readonly isBelieved: () => boolean
   /** Whether a job that will release the grant is still running, even if it ignores a loss. */
   readonly isWorking?: (() => boolean) | undefined
+  /** Whether the process is in a synchronous step that it began because its lease would outlast the step. */
+  readonly isInStep?: (() => boolean) | undefined
 }
 
 /** The lease of a real client's grant has run out, or its session has expired. */

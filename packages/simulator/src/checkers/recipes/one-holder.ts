@@ -1,3 +1,4 @@
+import { OpCode } from '@quorate/protocol'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ModelChange } from '../../history/model-tree.ts'
 import type { Holding, Observation } from '../../history/observation.ts'
@@ -8,7 +9,10 @@ import { type Checker, committingTypes } from '../checker.ts'
  * No process believes that it holds a lock, lease, leadership, queue item or share once the deletion of its node is committed. A rival is
  * granted it only after that commit (`lock-exclusion`, `partition-shares`), so the two never overlap in real time.
  *
- * Nor does a client delete the node under its own running job, even one that has outlived `lost`.
+ * By that commit, the process has also ended every synchronous step that its lease allowed it to begin.
+ *
+ * Nor does a client delete the node under its own running job, even one that has outlived `lost`. Closing the session is the exception: the
+ * application has asked for that, so the job only has to be notified first.
  *
  * A deletion that another client has requested is exempt, because the holder cannot foresee it.
  */
@@ -58,11 +62,18 @@ export class OneHolder implements Checker {
 }
 
 function problemOf(holding: Holding, { path, header }: ModelChange): string | undefined {
+  const { client, session } = holding
   const isRequested = header.cxid !== 0
-  if (isRequested && header.clientId !== holding.session) return undefined
-  if (isRequested && holding.isWorking?.() === true)
-    return `${holding.client} has deleted ${path} at ${formatZxid(header.zxid)}, although its job is still running`
-  if (!holding.isBelieved()) return undefined
-  const cause = isRequested ? 'it has deleted that node' : 'its session has expired'
-  return `${holding.client} still believes that it holds ${path}, although ${cause} at ${formatZxid(header.zxid)}`
+  if (isRequested && header.clientId !== session) return undefined
+  const at = formatZxid(header.zxid)
+  const isClose = header.type === OpCode.closeSession
+  if (isRequested && !isClose && holding.isWorking?.() === true)
+    return `${client} has deleted ${path} at ${at}, although its job is still running`
+  const request = isClose ? 'it has closed its session' : 'it has deleted that node'
+  const cause = isRequested ? request : 'its session has expired'
+  if (holding.isInStep?.() === true)
+    return `${client} is still in a step under ${path}, although ${cause} at ${at}`
+  return holding.isBelieved()
+    ? `${client} still believes that it holds ${path}, although ${cause} at ${at}`
+    : undefined
 }

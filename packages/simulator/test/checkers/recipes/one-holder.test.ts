@@ -10,8 +10,9 @@ const begin = txnOf(1, createSessionBody, 0)
 const session = begin.header.clientId
 const creation = txnOf(2, { ...createBody(path), ephemeral: true } as TxnBody)
 const expiry = applied(txnOf(3, { type: OpCode.closeSession, paths2Delete: [path] }, 0))
+const close = applied(txnOf(3, { type: OpCode.closeSession, paths2Delete: [path] }))
 
-function holding(isBelieved: boolean, isWorking = false): Observation {
+function holding(isBelieved: boolean, { isWorking = false, isInStep = false } = {}): Observation {
   return {
     type: 'holding',
     client: 'c',
@@ -19,6 +20,7 @@ function holding(isBelieved: boolean, isWorking = false): Observation {
     pathPrefix: path,
     isBelieved: () => isBelieved,
     isWorking: () => isWorking,
+    isInStep: () => isInStep,
   }
 }
 
@@ -48,9 +50,21 @@ test('one-holder: only a deletion by another client may surprise a holder', () =
 })
 
 test('one-holder: a job that outlives its loss keeps the node while the session lives', () => {
-  assert.match(problemOf(holding(false, true), deletionBy(session))!, /its job is still running/)
-  assert.equal(problemOf(holding(false, true), expiry), undefined)
+  const working = holding(false, { isWorking: true })
+  assert.match(problemOf(working, deletionBy(session))!, /its job is still running/)
+  assert.equal(problemOf(working, expiry), undefined)
   assert.equal(problemOf(holding(false), deletionBy(session)), undefined)
+})
+
+test('one-holder: a holder gives up before its own close commits, but its job may still run', () => {
+  assert.match(problemOf(holding(true), close)!, /it has closed its session/)
+  assert.equal(problemOf(holding(false, { isWorking: true }), close), undefined)
+})
+
+test('one-holder: a step ends before the node is deleted, unless another client deletes it', () => {
+  const inStep = holding(false, { isInStep: true })
+  assert.match(problemOf(inStep, expiry)!, /is still in a step/)
+  assert.equal(problemOf(inStep, deletionBy((session + 1n) as SessionId)), undefined)
 })
 
 test('one-holder: a holder is judged by its newest node, not by that of an abandoned attempt', () => {
