@@ -224,12 +224,21 @@ async function laggingLink({ bed, clients, random, servers }: Stage): Promise<vo
   await bed.sleep(Math.max(...timeoutsMs) + 2 * engineDefaults.tickTimeMs)
 }
 
-/** Holders are busy, lose their leader, and are partitioned for up to most of their timeouts. Their jobs outlast all of that. */
+/**
+ * Holders are busy, lose their leader, and are partitioned, some until their sessions expire. Some close their clients. Their jobs
+ * outlast all of that.
+ */
 async function busyHolders({ bed, random }: Stage): Promise<void> {
-  const holders = [1, 2].map((n) => new BusyHolder(`holder${n}`, bed, random.between(5_000, 9_000)))
+  const servers = bed.root.servers.map(({ host }) => host.name)
+  const holders = ['holder1', 'holder2'].map((name) => {
+    const sessionTimeoutMs = random.between(5_000, 9_000)
+    const path = `${random.pick(bed.paths)}-${name}`
+    return new BusyHolder(name, bed, { servers, sessionTimeoutMs, path })
+  })
   const elected = Promise.withResolvers<void>()
   let busyCount = holders.length
   const job = async (holder: BusyHolder): Promise<void> => {
+    if (random.chance(0.25)) holder.closeAfter(random.below(5 * holder.timeoutMs))
     for (let round = 0; round < 2; round++) {
       await holder.beBusy()
       await bed.sleep(random.between(200, 2_000))
@@ -239,7 +248,7 @@ async function busyHolders({ bed, random }: Stage): Promise<void> {
       elected.resolve(bed.sleep(3_000))
     }
     await elected.promise
-    const percent = random.chance(0.5) ? random.between(10, 49) : random.between(60, 90)
+    const percent = random.pick([49, random.between(10, 49), random.between(60, 130)])
     await holder.sufferOutage(Math.floor((holder.timeoutMs * percent) / 100))
     await bed.sleep(random.between(holder.timeoutMs, 2 * holder.timeoutMs))
   }

@@ -1,8 +1,12 @@
 /** Schedules in which a session could expire while its client relies on it. */
+import type { ZooKeeper } from '@quorate/client/core'
+import { Capability, connectRequest, CreateMode, decode, encode } from '@quorate/protocol'
 import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
 import { ApplicationProcess } from '../../src/client/application-process.ts'
 import { calmDisk } from '../../src/disk/simulated-disk.ts'
+import { BusyHolder } from '../../src/drills/busy-holder.ts'
 import { split } from '../../src/faults/link-faults.ts'
+import type { Observation } from '../../src/history/observation.ts'
 import type { Host } from '../../src/host.ts'
 import type { Endpoint } from '../../src/network/endpoint.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
@@ -38,6 +42,51 @@ export const leaseScenarios = {
     yield elapsed(targets, expiryMs)
     client.keepsWorking = false
     heal()
+  },
+
+  /** The same, but only the leader's grace and its rounding to ticks separate the lease from the expiry. The holder works in the longest steps. */
+  *'stranded-holder-in-steps'(targets, leader) {
+    const [server, other] = othersOf(targets, leader)
+    const job = startJob(targets, server)
+    yield () => job.zk !== undefined
+    yield* readFor(targets, job.zk!, 500)
+    block(targets, server, leader)
+    yield* readFor(targets, job.zk!, timeoutMs / 3)
+    const heal = partition(targets, [server, job.holder], [leader, other])
+    void job.holder.workInSteps(expiryMs)
+    yield elapsed(targets, expiryMs)
+    heal()
+    yield* job.end()
+  },
+
+  /** The holder of a lock closes its client while its job is running. */
+  *'closing-holder'(targets, leader) {
+    const job = startJob(targets, othersOf(targets, leader)[0])
+    yield () => job.zk !== undefined
+    job.holder.closeAfter(100)
+    yield () => job.zk!.state === 'closed'
+    yield* job.end()
+  },
+
+  /** The reply to the creation of a lock's node is lost. The client finds the node among the children, and then reaches no server. */
+  *'recovered-holder'(targets, leader) {
+    const [server] = othersOf(targets, leader)
+    let createCount = 0
+    const job = startJob(targets, server, (it) => {
+      if (it.type !== 'invoked' || it.operation.type !== 'create') return
+      if (it.operation.mode !== CreateMode.ephemeralSequential) return
+      createCount++
+      connectionOf(targets, job.holder, server)!.stall(timeoutMs * usPerMs)
+    })
+    withoutOutcomeQueries(targets, job.holder)
+    yield () => createCount > 0
+    yield elapsed(targets, 200)
+    connectionOf(targets, job.holder, server)!.fail('the connection was reset')
+    yield () => job.zk !== undefined && createCount === 1
+    const heal = partition(targets, [job.holder], targets.servers)
+    yield elapsed(targets, expiryMs)
+    heal()
+    yield* job.end()
   },
 
   /** The holder of a lock is paused until its session has expired. */
@@ -124,6 +173,9 @@ export type LeaseScenario = keyof typeof leaseScenarios
 
 const optionsByScenario: Partial<Record<LeaseScenario, Partial<PlayOptions>>> = {
   'stranded-holder': { recipeClientCount: 1 },
+  'stranded-holder-in-steps': { realClientCount: 1 },
+  'closing-holder': { realClientCount: 1 },
+  'recovered-holder': { realClientCount: 1 },
   'paused-holder': { recipeClientCount: 1 },
   'reply-read-late': { recipeClientCount: 1 },
   'closing-session-resumed': { topology: { voterCount: 5, observerCount: 0, spareCount: 0 } },
@@ -227,6 +279,76 @@ function* holderAt(targets: FaultTargets, server: EnsembleServer): Steps<Applica
   yield () => client.isWorking
   yield elapsed(targets, 500)
   return client
+}
+
+interface Job {
+  readonly holder: BusyHolder
+  /** The holder's client, once it has the lock. */
+  zk?: ZooKeeper
+  /** Ends the job, and waits until the holder has released its lock and closed its client. */
+  end(): Steps
+}
+
+/** Starts a process that knows only this server, and acquires a mutex. It shares the promise queue of the run's real client. */
+function startJob(
+  { world, network, clients }: FaultTargets,
+  server: EnsembleServer,
+  observed?: (observation: Observation) => void,
+): Job {
+  const { turns } = clients.find((it) => it instanceof ApplicationProcess)!['parts']
+  const observe = (observation: Observation): void => {
+    world.observe(observation)
+    observed?.(observation)
+  }
+  const holder = new BusyHolder(
+    'holder',
+    { world: { ...world, observe }, network, turns },
+    { servers: [server.host.name], sessionTimeoutMs: timeoutMs, path: '/job' },
+  )
+  const finished = Promise.withResolvers<void>()
+  let hasEnded = false
+  const job: Job = {
+    holder,
+    *end() {
+      turns.begin()
+      finished.resolve()
+      yield () => hasEnded
+    },
+  }
+  const work = (zk: ZooKeeper): Promise<void> => {
+    job.zk = zk
+    return finished.promise
+  }
+  const fail = turns.guarded((error: unknown) => {
+    throw error
+  })
+  holder.run(work, 'mutex').then(() => (hasEnded = true), fail)
+  return job
+}
+
+function* readFor(targets: FaultTargets, zk: ZooKeeper, durationMs: number): Steps {
+  const isOver = elapsed(targets, durationMs)
+  while (!isOver()) {
+    zk.exists('/').catch(() => {})
+    yield elapsed(targets, 20)
+  }
+}
+
+/** Removes the capability from the client's handshakes. As with Apache ZooKeeper, it then cannot ask whether a write was applied. */
+function withoutOutcomeQueries({ network }: FaultTargets, client: Party): void {
+  const { tap } = network
+  const greeted = new Set<Endpoint>()
+  network.tap = {
+    sent(sender, bytes) {
+      tap?.sent(sender, bytes)
+      if (sender.host !== client.host || greeted.has(sender)) return
+      greeted.add(sender)
+      const body = bytes.subarray(4)
+      const request = decode(connectRequest, body)
+      const capabilities = request.capabilities! & ~Capability.outcomes
+      body.set(encode(connectRequest, { ...request, capabilities }))
+    },
+  }
 }
 
 /** Pauses a leader, and perhaps a follower, until the others have replaced it. The client reaches only the last of them. */
