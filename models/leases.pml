@@ -10,6 +10,7 @@
  */
 #define SHORT 3
 #define LONG 6
+#define STEP 2 /* Longer than the manual allows, because a step's length must not matter for safety. */
 #define NEVER LONG /* Ages stop here, where they justify nothing any more. */
 
 #define min(a, b) ((a) < (b) -> (a) : (b))
@@ -41,6 +42,7 @@ byte confirmedAge = NEVER
 bool isStock
 mtype request = none /* none, sent, answered */
 byte reliesFor       /* For this many ticks, it believes that it holds its locks. */
+byte stepsFor        /* For this many ticks, it is in a synchronous step, which nothing interrupts. */
 
 inline grow(age) { age = min(age + 1, NEVER) }
 
@@ -171,19 +173,49 @@ inline elect(keepsClose) {
 #define passed heardAge
 #endif
 
+/* OwnNode.isHeld reads the clock, because the timer of a paused process is late. */
+#ifdef WITHOUT_CLOCK_CHECK
+bool isTimerDue
+#define isHeld (reliesFor > 0 || isTimerDue)
+#else
+#define isHeld (reliesFor > 0)
+#endif
+
+/* The application compares SessionLease.leftMs with the length of its next step. */
+#ifdef WITHOUT_STEP_CHECK
+#define mayStep isHeld
+#else
+#define mayStep (reliesFor >= STEP)
+#endif
+
+/* SharedSession.close. The leader proposes the close at once, which is the worst case. */
+inline closeSession() {
+#ifndef WITHOUT_CLOSE_NOTICE
+  reliesFor = 0
+#endif
+  isExpired = true
+  printf("The client closes its session\n")
+}
+
+#define isSafe (!(isExpired && (isHeld || stepsFor > 0)))
+
 active proctype system() {
   if
   :: isStock = true; printf("The client is a stock client\n")
   :: isStock = false; printf("The client is Quorate's\n")
   fi
   do
-  :: assert(!(isExpired && reliesFor > 0))
+  :: assert(isSafe)
 
   :: d_step {
        grow(handshakeAge); grow(heardAge); grow(askedAge); grow(confirmedAge)
        deposedAge = (isDeposed -> min(deposedAge + 1, NEVER) : 0)
        expiresIn = max(expiresIn - 1, 0)
+#ifdef WITHOUT_CLOCK_CHECK
+       isTimerDue = isTimerDue || (!isStock && reliesFor == 1)
+#endif
        reliesFor = max(reliesFor - 1, 0)
+       stepsFor = max(stepsFor - 1, 0)
        printf("A tick passes\n")
      }
 
@@ -236,5 +268,12 @@ active proctype system() {
        request == answered ->
        request = none; reliesFor = max(reliesFor, promised - passed); printf("The client reads the reply\n")
      }
+#ifdef WITHOUT_CLOCK_CHECK
+  :: d_step { isTimerDue -> isTimerDue = false; printf("The client runs its timer\n") }
+#endif
+
+  /* The application */
+  :: d_step { !isStock && stepsFor == 0 && mayStep -> stepsFor = STEP; printf("A step begins\n") }
+  :: d_step { !isStock && stepsFor == 0 -> closeSession() }; assert(isSafe); break
   od
 }

@@ -73,7 +73,7 @@ describe('the send window', () => {
     await leaseOn()
     start(1_000, read)
     for (const round of [120, 880]) {
-      const requests = await world.sentRequests()
+      const requests = [...(await world.sentRequests())]
       assert.equal(requests.length, round)
       if (round === 880) requests.pop()
       for (const { xid } of requests) world.lastLink.reply(xid, { err: ErrorCode.NoNode })

@@ -6,6 +6,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 const serverLeases = 'replica/src/sessions/session-leases.ts'
 const clientLeases = 'client/src/session/session-lease.ts'
+const ownNode = 'recipes/src/foundation/own-node.ts'
 const leaderSessions = 'replica/src/sessions/leader-sessions.ts'
 
 /** Default seeds must find these, as well as their scenarios. */
@@ -16,7 +17,11 @@ const frequent: readonly PlantedFault[] = [
     explanation: 'A client keeps its locks for a whole timeout after its last answered request.',
     scenario: 'stranded-holder',
     edits: [
-      { file: clientLeases, original: '(this.#timeoutMs * 2) / 3', planted: 'this.#timeoutMs' },
+      {
+        file: clientLeases,
+        original: 'this.#timeoutMs * LockTimes.lease',
+        planted: 'this.#timeoutMs',
+      },
     ],
   },
   // WITHOUT_QUORUM
@@ -57,30 +62,19 @@ const frequent: readonly PlantedFault[] = [
   },
 ]
 
-const sessionLink = 'client/src/session/session-link.ts'
-
-/** These harm a holder without need. */
-const needless: readonly PlantedFault[] = [
+export const leaseFaults: readonly PlantedFault[] = [
   {
-    name: 'backlog-outlasts-lease',
-    explanation: 'A holder stays on a connection whose pending replies take longer than its lease.',
-    edits: [{ file: sessionLink, original: 'if (this.#isStarved(nowMs))', planted: 'if (false)' }],
-  },
-  {
-    name: 'heartbeat-deferred',
-    explanation: 'A heartbeat leaves only at the end of the event-loop iteration.',
+    name: 'send-window-off',
+    explanation: 'A holder sends a whole burst at once, and its heartbeats wait behind it.',
+    faultNames: ['drill.busy-holders'],
     edits: [
       {
-        file: 'client/src/connection/connection.ts',
-        original: 'this.#link.send(pingFrame.slice())',
-        planted: 'this.#frame(Xid.ping, OpCode.ping, () => {})',
+        file: 'client/src/session/send-window.ts',
+        original: 'cost < allowance.limit',
+        planted: 'true',
       },
     ],
   },
-]
-
-export const leaseFaults: readonly PlantedFault[] = [
-  ...needless,
   ...frequent.flatMap((fault) => [
     { ...fault, scenario: undefined },
     { ...fault, name: `${fault.name}-scripted` },
@@ -159,15 +153,54 @@ export const leaseFaults: readonly PlantedFault[] = [
       },
     ],
   },
+  // WITHOUT_CLOCK_CHECK
   {
     name: 'held-without-clock',
     explanation: 'After a pause, a lock counts as held until its timer has run.',
     scenario: 'paused-holder',
+    edits: [{ file: ownNode, original: 'this.#lease?.leftMs === 0', planted: 'false' }],
+  },
+  // WITHOUT_STEP_CHECK
+  {
+    name: 'lease-time-overstated',
+    explanation:
+      'A lease reports a sixth of the timeout too much, so a holder begins steps until the lease ends.',
+    scenario: 'stranded-holder-in-steps',
     edits: [
       {
-        file: 'recipes/src/foundation/own-node.ts',
-        original: 'this.#lease?.leftMs === 0',
-        planted: 'false',
+        file: clientLeases,
+        original: '? sessionLeftMs : 0',
+        planted: '? sessionLeftMs + this.#timeoutMs / 6 : 0',
+      },
+    ],
+  },
+  // WITHOUT_CLOSE_NOTICE
+  {
+    name: 'close-without-notice',
+    explanation: 'A closing client notifies its holders only after the server has answered.',
+    scenario: 'closing-holder',
+    edits: [
+      {
+        file: 'client/src/session/shared-session.ts',
+        original: 'if (this.#isClosing) return\n    this.#isClosing = true',
+        planted: 'this.#isClosing = true\n    return',
+      },
+    ],
+  },
+  {
+    name: 'recovered-lock-without-lease',
+    explanation: 'A lock whose node was found after a lost reply gets no lease.',
+    scenario: 'recovered-holder',
+    edits: [
+      {
+        file: 'recipes/src/foundation/protected-create.ts',
+        original: 'createdNode({ path, stat })',
+        planted: '((zk.foundPath = path), createdNode({ path, stat }))',
+      },
+      {
+        file: ownNode,
+        original: "policy !== 'lease'",
+        planted: "policy !== 'lease' || this.zk.foundPath === this.path",
       },
     ],
   },
