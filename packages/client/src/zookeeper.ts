@@ -13,7 +13,7 @@ import {
 } from '@quorate/protocol'
 import type { AuthSource } from './auth/credential.ts'
 import type { CallOptions } from './calls/call.ts'
-import { Caller, callerByClient } from './calls/caller.ts'
+import { Caller, callerByClient, sharedSessionKey } from './calls/caller.ts'
 import type { Rebuild, SessionRenewal } from './session/renewal.ts'
 import type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
 import type { Change } from './watches/change.ts'
@@ -119,6 +119,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
       : newSession(origin, options, this.#rebuild(options), world)
     this.#caller = new Caller(shared, chroot, options.deadlineMs, options.defaultAcl ?? openAcl)
     callerByClient.set(this, this.#caller)
+    Object.defineProperty(this, sharedSessionKey, { value: shared })
     this.#codecs = new PathCodecs(options.codec ?? 'utf8', world.platform)
     this.#creates = new CreateCalls(this.#caller, this.#codecs)
     this.#watchCalls = new WatchCalls(this.#caller, (change) =>
@@ -280,7 +281,11 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
 
   /** Closes the client at the end of an `await using` scope. It stops waiting once the servers have answered no call for three seconds. */
   async [Symbol.asyncDispose](): Promise<void> {
-    if (!(await this.#caller.shared.cleanup.wait(this.close()))) await this.close({ deadlineMs: 0 })
+    const isClosed = await this.#caller.shared.openCalls.whileAnswered(
+      this.close(),
+      this.world.clock,
+    )
+    if (!isClosed) await this.close({ deadlineMs: 0 })
   }
 
   /**

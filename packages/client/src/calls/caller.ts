@@ -12,11 +12,12 @@ import { ZooKeeperError } from '../zookeeper-error.ts'
 /** For the calls that are not part of the public API. */
 export const callerByClient: WeakMap<object, Caller> = new WeakMap()
 
+/** A property, unlike an entry of {@link callerByClient}, is also found through an application's proxy of the client. */
+export const sharedSessionKey: symbol = Symbol.for('quorate.sharedSession')
+
 /** What recipes need beyond the public API. */
-export function sharedSessionOf(
-  client: object,
-): Pick<SharedSession, 'cleanup' | 'onClosing' | 'session'> | undefined {
-  return callerByClient.get(client)?.shared
+export function sharedSessionOf(client: object): SharedSession {
+  return Reflect.get(client, sharedSessionKey) as SharedSession
 }
 
 export class Caller {

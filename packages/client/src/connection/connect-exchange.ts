@@ -76,12 +76,3 @@ function noSession(why: string, cause?: unknown): ZooKeeperError {
     cause,
   })
 }
-
-/** Whether the server supports linearizable reads natively. */
-export function readsLinearizably({ capabilities = 0 }: ConnectResponse): boolean {
-  return (capabilities & Capability.linearizableReads) !== 0
-}
-
-export function reportsNodeTypes({ capabilities = 0 }: ConnectResponse): boolean {
-  return (capabilities & Capability.nodeTypes) !== 0
-}

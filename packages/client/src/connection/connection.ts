@@ -61,8 +61,6 @@ export interface ConnectionListener {
 export interface ServerAbilities {
   /** Whether the server announced Quorate's extensions. On such a server, watches of different kinds on one path are independent. */
   readonly isQuorate: boolean
-  readonly readsLinearizably: boolean
-  readonly reportsNodeTypes: boolean
   /** The bits of `Capability` that the server announced. */
   readonly capabilities: number
   /** The server's parameters for remembering write results, which a client queries after a lost reply. Undefined if unsupported. */
@@ -102,8 +100,6 @@ export class Connection implements FrameSink {
   readonly #world: World
   readonly #listener: ConnectionListener
   readonly #limits: ConnectionLimits
-  readonly #readsLinearizably: boolean
-  readonly #reportsNodeTypes: boolean
   readonly #capabilities: number
   readonly #xids: XidSequence
   readonly #window: SendWindow
@@ -152,8 +148,6 @@ export class Connection implements FrameSink {
     this.#xids = xids
     this.#window = options.window
     this.#limits = options
-    this.#readsLinearizably = options.readsLinearizably
-    this.#reportsNodeTypes = options.reportsNodeTypes
     this.#capabilities = options.capabilities
     this.#terms = options.outcomes
     this.#zxid = options.outcomes?.zxid ?? 0
@@ -246,12 +240,13 @@ export class Connection implements FrameSink {
     if (
       this.lacks(capability) ||
       (type === OpCode.outcomes && this.#terms === undefined) ||
-      (type === OpCode.getNodeType && !this.#reportsNodeTypes)
+      (type === OpCode.getNodeType && this.lacks(Capability.nodeTypes))
     ) {
       call.fail('Unimplemented')
       return
     }
-    const isExtended = call.operation.isLinearizable === true && this.#readsLinearizably
+    const isExtended =
+      call.operation.isLinearizable === true && !this.lacks(Capability.linearizableReads)
     if (call.operation.isLinearizable && !isExtended) this.#sendSyncBefore(call)
     const start = this.#writer.position
     const xid =

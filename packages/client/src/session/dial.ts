@@ -11,11 +11,7 @@ import { isSimulated } from '@quorate/protocol/internal'
 import type { Credentials } from '../auth/credentials.ts'
 import { Login } from '../auth/login.ts'
 import type { Call } from '../calls/call.ts'
-import {
-  readConnectResponse,
-  readsLinearizably,
-  reportsNodeTypes,
-} from '../connection/connect-exchange.ts'
+import { readConnectResponse } from '../connection/connect-exchange.ts'
 import { Connection, type ConnectionListener } from '../connection/connection.ts'
 import { FrameDecoder, type FrameSink } from '../connection/frame-decoder.ts'
 import { describeServer, type Link, type ServerAddress, type World } from '../world.ts'
@@ -244,8 +240,6 @@ export class Dial {
       ...this.#parts.options,
       watches,
       window: new SendWindow(world.clock, times),
-      readsLinearizably: readsLinearizably(response),
-      reportsNodeTypes: reportsNodeTypes(response),
       capabilities: response.capabilities ?? 0,
       outcomes: response.outcomes,
       isQuorate: response.capabilities !== undefined,

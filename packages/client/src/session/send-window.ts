@@ -11,7 +11,7 @@ import { assertInvariant } from '@quorate/protocol'
 import { isSimulated } from '@quorate/protocol/internal'
 import type { Call } from '../calls/call.ts'
 import type { Clock } from '../world.ts'
-import { LockTimes } from './lock-times.ts'
+import * as LockTimes from './lock-times.ts'
 import type { SessionLeases } from './session-lease.ts'
 
 interface Times {

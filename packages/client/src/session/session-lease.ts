@@ -10,7 +10,7 @@ import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { defer } from '../emitter.ts'
 import type { Clock } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
-import { LockTimes } from './lock-times.ts'
+import * as LockTimes from './lock-times.ts'
 
 /** The time for which a session cannot expire. Obtain one with `ZooKeeper.sessionLease`, and dispose of it. */
 export interface SessionLease extends Disposable {

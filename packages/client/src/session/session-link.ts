@@ -371,14 +371,13 @@ export class SessionLink {
 
   /** Sets the session's only timer. */
   #schedule(): void {
-    const atMs = this.#nextAtMs()
-    this.#alarm.set(atMs === Infinity ? undefined : atMs, this.#times.stallRetentionMs)
+    this.#alarm.set(this.#nextAtMs(), this.#times.stallRetentionMs)
   }
 
   /** The time of the next connection attempt, ping, timeout or check of the leases. */
   #nextAtMs(): number {
     return Math.min(
-      this.#times.nextAtMs(this.#phase) ?? Infinity,
+      this.#times.nextAtMs(this.#phase),
       this.#times.leases.nextCheckAtMs,
       this.#overtakeAtMs(),
       this.#race.timeoutAtMs,

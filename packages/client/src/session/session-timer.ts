@@ -1,4 +1,7 @@
-/** The single timer of a session. It is reset repeatedly, and measures how long a pause of this process delayed it. */
+/**
+ * The single timer of a session. It also measures pauses of this process, by how overdue it is when the process runs again. That is a lower
+ * bound, because the pause may have begun long before the timer was due.
+ */
 import type { Alarm, Clock } from '../world.ts'
 
 export class SessionTimer {
@@ -6,59 +9,39 @@ export class SessionTimer {
   atMs: number = Infinity
   readonly #clock: Clock
   readonly #onDue: () => void
-  readonly #stalls = new StallMeter()
   #alarm: Alarm | undefined
+  #stallMs = 0
+  #stallEndMs = -Infinity
 
   constructor(clock: Clock, onDue: () => void) {
     this.#clock = clock
     this.#onDue = onDue
   }
 
-  /** @param atMs undefined cancels the timer @param forgetAfterMs how long a pause of this process is remembered */
-  set(atMs: number | undefined, forgetAfterMs: number): void {
+  /** @param atMs Infinity cancels the timer @param forgetAfterMs how long a pause of this process is remembered */
+  set(atMs: number, forgetAfterMs: number): void {
     this.#alarm?.cancel()
-    this.#alarm = undefined
-    const nowMs = this.#clock.nowMs()
-    this.#stalls.awake(nowMs, forgetAfterMs)
-    this.atMs = atMs ?? Infinity
-    this.#stalls.expect(Math.max(nowMs, this.atMs))
-    if (atMs === undefined) return
-    this.#alarm = this.#clock.wakeAfter(Math.max(0, atMs - nowMs), () => {
-      this.#stalls.awake(this.#clock.nowMs(), forgetAfterMs)
+    const nowMs = this.#measureStall(forgetAfterMs)
+    this.atMs = Math.max(nowMs, atMs)
+    if (atMs === Infinity) return
+    this.#alarm = this.#clock.wakeAfter(this.atMs - nowMs, () => {
+      this.#measureStall(forgetAfterMs)
       this.#onDue()
     })
   }
 
+  /** The longest pause that ended within the last `withinMs`. */
   longestStallMs(withinMs: number): number {
-    return this.#stalls.longestMs(this.#clock.nowMs(), withinMs)
-  }
-}
-
-/**
- * Measures pauses of this process by how overdue a timer is when the process runs again. The result is a lower bound, because the pause may
- * have begun long before the timer was due.
- */
-export class StallMeter {
-  #dueAtMs = Infinity
-  #longestMs = 0
-  #longestEndMs = -Infinity
-
-  /** Records when the timer is due, or Infinity if there is none. */
-  expect(dueAtMs: number): void {
-    this.#dueAtMs = dueAtMs
+    return this.#clock.nowMs() - this.#stallEndMs <= withinMs ? this.#stallMs : 0
   }
 
-  /** Records that the process is running now. */
-  awake(nowMs: number, forgetAfterMs: number): void {
-    const lateMs = nowMs - this.#dueAtMs
-    if (lateMs > this.longestMs(nowMs, forgetAfterMs)) {
-      this.#longestMs = lateMs
-      this.#longestEndMs = nowMs
+  /** @returns the time */
+  #measureStall(forgetAfterMs: number): number {
+    const nowMs = this.#clock.nowMs()
+    if (nowMs - this.atMs > this.longestStallMs(forgetAfterMs)) {
+      this.#stallMs = nowMs - this.atMs
+      this.#stallEndMs = nowMs
     }
-  }
-
-  /** The longest stall that ended within the last `withinMs`. */
-  longestMs(nowMs: number, withinMs: number): number {
-    return nowMs - this.#longestEndMs <= withinMs ? this.#longestMs : 0
+    return nowMs
   }
 }

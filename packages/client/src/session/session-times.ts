@@ -8,7 +8,7 @@
  * 4. While a lease is open, the session uses the shorter times of {@link LockTimes}.
  */
 import type { Connection } from '../connection/connection.ts'
-import { LockTimes } from './lock-times.ts'
+import * as LockTimes from './lock-times.ts'
 import type { SessionLeases } from './session-lease.ts'
 import type { SessionPhase } from './session-phase.ts'
 
@@ -67,8 +67,8 @@ export class SessionTimes {
     return Math.min(doubledMs, loginPauseMsMax, hasSession ? this.timeoutMs / 4 : this.timeoutMs)
   }
 
-  /** The time of the next connection attempt, ping or timeout, or undefined if there is none. */
-  nextAtMs(phase: SessionPhase): number | undefined {
+  /** The time of the next connection attempt, ping or timeout, or Infinity if there is none. */
+  nextAtMs(phase: SessionPhase): number {
     if (phase.type === 'linked')
       return Math.min(
         this.leases.nextHeartbeatAtMs,
@@ -77,7 +77,7 @@ export class SessionTimes {
       )
     if (phase.type === 'moving') return phase.move.dueAtMs
     const isTrying = phase.type !== 'unlinked' && phase.type !== 'ended'
-    return isTrying ? Math.min(phase.untilMs, this.#giveUpAtMs()) : undefined
+    return isTrying ? Math.min(phase.untilMs, this.#giveUpAtMs()) : Infinity
   }
 
   due(phase: SessionPhase, nowMs: number): Due | undefined {

@@ -15,6 +15,7 @@ import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { AuthSource, Credential } from '../auth/credential.ts'
 import { Credentials } from '../auth/credentials.ts'
 import { Call, type CallOptions, type Operation } from '../calls/call.ts'
+import { CallBudget } from '../calls/call-budget.ts'
 import { CallQueue, isRead } from '../calls/call-queue.ts'
 import { Deadlines } from '../calls/deadlines.ts'
 import { CallerStacks } from '../calls/error-stack.ts'
@@ -69,8 +70,8 @@ export class Session implements Successor {
   #refusalCount = 0
   readonly #seen: SeenZxids
   #closing: Promise<void> | undefined
-  /** The final request of a closing session. */
-  #last: Call | undefined
+  /** Ends the wait for the final request of a closing session. */
+  #stopWaiting = (): void => {}
 
   constructor(
     options: SessionOptions,
@@ -223,15 +224,12 @@ export class Session implements Successor {
    * a later call to `close`, drops the connection without waiting for the reply.
    */
   close(options: CallOptions = {}, cause?: unknown): Promise<void> {
-    this.#limitClose(options)
-    this.#closing ??= this.#leave(headerOnly('closeSession', OpCode.closeSession), options, cause)
-    return this.#closing
+    return this.#finish(headerOnly('closeSession', OpCode.closeSession), options, cause)
   }
 
   /** Closes the connection but leaves the session alive for another client. Pending replies arrive first, and nothing is sent later. */
   async handOver(options: CallOptions = {}): Promise<SessionIdentity | undefined> {
-    this.#closing ??= this.#leave(exists(rootPath, false), options)
-    await this.#closing
+    await this.#finish(exists(rootPath, false), options)
     return this.#claim.resumable
   }
 
@@ -242,32 +240,21 @@ export class Session implements Successor {
     this.#end('expired', 'SessionExpired', this.#link.loss(undefined, blockingPath))
   }
 
-  /** Applies another caller's deadline and signal to a close that is already in flight. */
-  #limitClose(options: CallOptions): void {
-    const last = this.#last
-    if (last === undefined || last.isSettled) return
-    const limit = new Call(
-      last.operation,
-      () => {},
-      (error) => last.failWith(error),
-    )
-    limit.limit(this.#deadlines, options)
-    if (!last.isSettled) last.onSettled(() => limit.succeed(undefined))
+  /** @param last the final request, unless the session is already closing. The limits of every caller apply to it. */
+  async #finish(last: Operation<unknown>, options: CallOptions, cause?: unknown): Promise<void> {
+    this.#closing ??= this.#leave(last, cause)
+    const budget = new CallBudget(this.#world.clock, options)
+    await budget.join(this.#closing, { op: last.name, path: '/' }).catch(this.#stopWaiting)
+    await this.#closing
   }
 
-  /** @param last the final request. The session ends when it is answered or lost. */
-  async #leave(last: Operation<unknown>, options: CallOptions, cause?: unknown): Promise<void> {
+  /** The session ends when its final request is answered or lost. */
+  async #leave(last: Operation<unknown>, cause?: unknown): Promise<void> {
     if (this.#link.isConnected) {
       await new Promise<void>((resolve) => {
-        const call = new Call(
-          last,
-          () => resolve(),
-          () => resolve(),
-        )
-        call.limit(this.#deadlines, options)
-        this.#last = call
+        this.#stopWaiting = () => resolve()
         this.#calls.hold(false)
-        if (!call.isSettled) this.#calls.submit(call)
+        this.#calls.submit(new Call(last, this.#stopWaiting, this.#stopWaiting))
       })
     }
     if (!this.#link.hasEnded) this.#end('closed', 'Closed', cause)

@@ -4,19 +4,10 @@
  *
  * Each view receives a watch event once, with the path relative to its chroot, and passes it to the listeners that waited for it.
  */
-import {
-  assertInvariant,
-  OpCode,
-  type WatcherEvent,
-  type WatcherType,
-  type Zxid,
-} from '@quorate/protocol'
+import { assertInvariant, type WatcherEvent, type WatcherType, type Zxid } from '@quorate/protocol'
 import { codeProbe, isSimulated } from '@quorate/protocol/internal'
-import { Call, type CallOptions } from '../calls/call.ts'
+import type { CallOptions } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
-import { CleanupWait } from '../calls/cleanup-wait.ts'
-import { Deadlines } from '../calls/deadlines.ts'
-import { headerOnly } from '../calls/operations.ts'
 import { type ChangeListener, type ChangeType, changeType } from '../watches/change.ts'
 import { XidSequence } from '../connection/connection.ts'
 import { defer, Emitter } from '../emitter.ts'
@@ -77,13 +68,12 @@ export class SharedSession {
   readonly events: Emitter<SharedEvents> = new Emitter()
   readonly kept: KeptEphemerals = new KeptEphemerals()
   readonly openCalls: OpenCalls = new OpenCalls()
-  readonly cleanup: CleanupWait
+  readonly pauses: Pauses
   readonly streamIds: XidSequence = new XidSequence()
   /** Servers before 3.5 do not support `removeWatches`, and close the connection of a client that sends it. */
   canRemoveWatches = true
   readonly #xids = new XidSequence()
   readonly #closeListeners = new Set<() => void>()
-  readonly #pauses: Pauses
   readonly #options: SessionOptions
   readonly #rebuild: Rebuild | undefined
   #session: Session
@@ -115,8 +105,7 @@ export class SharedSession {
     rebuild: Rebuild | undefined,
   ) {
     this.world = world
-    this.cleanup = new CleanupWait(world.clock, this.openCalls)
-    this.#pauses = new Pauses(world.clock)
+    this.pauses = new Pauses(world.clock)
     this.servers = new ServerList(servers, world.random)
     this.#options = options
     this.#rebuild = rebuild
@@ -184,32 +173,28 @@ export class SharedSession {
    * Resolves when no call is open, at the deadline, or when the signal aborts. Without a deadline it waits for up to the session timeout,
    * or a third of that while disconnected.
    */
-  #finishCalls(options: CallOptions): Promise<void> {
-    if (options.deadlineMs === 0) return Promise.resolve()
+  async #finishCalls(options: CallOptions): Promise<void> {
+    if (options.deadlineMs === 0) return
     const { clock } = this.world
     const { timeoutMs, state } = this.#session
-    return new Promise<void>((resolve) => {
-      const end = (): void => resolve()
-      const call = new Call(headerOnly('close', OpCode.closeSession), end, end)
-      call.limit(new Deadlines(clock), { ...options, deadlineMs: options.deadlineMs ?? timeoutMs })
-      if (call.isSettled) return
-      const finish = (): void => call.succeed(undefined)
-      void this.openCalls.settled().then(finish)
-      if (options.deadlineMs !== undefined) return
-      let alarm: Alarm | undefined
-      const stateChanged = (change: StateChange): void => {
-        if (change.state === 'connected') {
-          alarm?.cancel()
-          alarm = undefined
-        } else alarm ??= clock.wakeAfter(timeoutMs * (1 / 3), finish)
-      }
-      stateChanged({ state })
-      const stop = this.events.on('state', stateChanged)
-      call.onSettled(() => {
-        stop()
+    const finished = Promise.withResolvers<void>()
+    void this.openCalls.settled().then(finished.resolve)
+    let alarm: Alarm | undefined
+    const stateChanged = (change: StateChange): void => {
+      if (change.state === 'connected' || options.deadlineMs !== undefined) {
         alarm?.cancel()
-      })
+        alarm = undefined
+      } else alarm ??= clock.wakeAfter(timeoutMs / 3, finished.resolve)
+    }
+    stateChanged({ state })
+    const stopListening = this.events.on('state', stateChanged)
+    const budget = new CallBudget(clock, {
+      ...options,
+      deadlineMs: options.deadlineMs ?? timeoutMs,
     })
+    await budget.join(finished.promise, { op: 'close', path: '/' }).catch(() => {})
+    stopListening()
+    alarm?.cancel()
   }
 
   async #leave(options: CallOptions, cause?: unknown): Promise<void> {
@@ -217,7 +202,7 @@ export class SharedSession {
     this.#isLeaving = true
     await Promise.all([this.#session.close(options, cause), this.#querySession?.close(options)])
     for (const last of this.#lastWrites) giveUpLastWrites(last)
-    this.#pauses.end()
+    this.pauses.end()
   }
 
   /** The server has removed these watches. */
@@ -255,7 +240,7 @@ export class SharedSession {
       session: () => this.#sessionForQueries(),
       serverCount: () => this.servers.size,
       clock: this.world.clock,
-      pauses: this.#pauses,
+      pauses: this.pauses,
     })
     this.#lastWrites.delete(last)
     await this.#querySession?.close()
@@ -382,7 +367,7 @@ export class SharedSession {
       connected: this.#connecting.promise,
       kept: this.kept,
       world: this.world,
-      pauses: this.#pauses,
+      pauses: this.pauses,
     })
     this.#rebuilding = this.#finishRenewal(this.#rebuilding, renewed, session)
   }
@@ -399,7 +384,7 @@ export class SharedSession {
     this.#isRenewing = false
     try {
       const hook = (): Promise<void> => this.#runHook(renewal, session)
-      await rebuilt(hook, { session, world: this.world, pauses: this.#pauses })
+      await rebuilt(hook, { session, world: this.world, pauses: this.pauses })
       if (session === this.#session && this.isRenewed) this.events.emit('renewed', renewal)
     } catch (error) {
       // Close a half-rebuilt client, because its ephemeral nodes would signal that it is healthy. If the client is already closing, the
@@ -422,6 +407,7 @@ export class SharedSession {
   #endFollowers(error?: ZooKeeperError): void {
     for (const follower of this.followers) defer(() => follower.finish(error))
     this.followers.clear()
+    defer(() => this.pauses.end())
   }
 }
 

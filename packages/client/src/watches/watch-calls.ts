@@ -242,7 +242,8 @@ export class WatchCalls implements WatchingView {
     const watch = { action: 'remove', type, path: node.server } as const
     try {
       const removal = asOwn(operations.removeWatches(node, type, { watch }))
-      await shared.cleanup.wait(session.submit({ ...removal, endsWithConnection: true }))
+      const removed = session.submit({ ...removal, endsWithConnection: true })
+      await shared.openCalls.whileAnswered(removed, shared.world.clock)
     } catch (error) {
       if (error instanceof ZooKeeperError && error.code === 'Unimplemented')
         shared.canRemoveWatches = false

@@ -1,38 +1,29 @@
 import assert from 'node:assert/strict'
-import { describe, it } from 'node:test'
-import { SessionTimer, StallMeter } from '../../src/session/session-timer.ts'
+import { it } from 'node:test'
+import { SessionTimer } from '../../src/session/session-timer.ts'
 import { FakeWorld } from '../support/fake-world.ts'
 
-describe('a stall', () => {
-  it('is as long as the alarm is late', () => {
-    const meter = new StallMeter()
-    meter.expect(100)
-    meter.awake(100, 1000)
-    assert.equal(meter.longestMs(100, 1000), 0)
-    meter.expect(200)
-    meter.awake(550, 1000)
-    assert.equal(meter.longestMs(600, 1000), 350)
-  })
+it('a stall is remembered until a longer one, or for its time', async () => {
+  const world = new FakeWorld()
+  const timer = new SessionTimer(world.clock, () => {})
+  const stall = async (lateMs: number) => {
+    timer.set(world.clock.nowMs() + 100, 1_000)
+    world.stall(100 + lateMs)
+    await world.advance(0)
+    timer.set(Infinity, 1_000)
+    return timer.longestStallMs(1_000)
+  }
+  assert.deepEqual([await stall(0), await stall(400), await stall(100)], [0, 400, 400])
+  world.stall(800)
+  assert.equal(await stall(50), 50)
+})
 
-  it('is remembered until a longer one or its time', () => {
-    const meter = new StallMeter()
-    meter.expect(0)
-    meter.awake(400, 1000)
-    meter.expect(500)
-    meter.awake(600, 1000)
-    assert.equal(meter.longestMs(1400, 1000), 400)
-    meter.expect(1500)
-    meter.awake(1550, 1000)
-    assert.equal(meter.longestMs(1550, 1000), 50)
-  })
-
-  it('needs an alarm that was due', () => {
-    const meter = new StallMeter()
-    meter.awake(400, 1000)
-    meter.expect(Infinity)
-    meter.awake(800, 1000)
-    assert.equal(meter.longestMs(800, 1000), 0)
-  })
+it('a timer that is not set measures no stall', () => {
+  const world = new FakeWorld()
+  const timer = new SessionTimer(world.clock, () => {})
+  world.stall(400)
+  timer.set(Infinity, 1_000)
+  assert.equal(timer.longestStallMs(1_000), 0)
 })
 
 for (const event of ['fires', 'is cancelled'])
@@ -42,6 +33,6 @@ for (const event of ['fires', 'is cancelled'])
     timer.set(world.clock.nowMs() + 100, 1_000)
     world.stall(300)
     if (event === 'fires') await world.advance(0)
-    else timer.set(undefined, 1_000)
+    else timer.set(Infinity, 1_000)
     assert.equal(timer.longestStallMs(1_000), 200)
   })

@@ -15,7 +15,6 @@ import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
-import { unless } from '../foundation/outcome.ts'
 import { untilEvent } from '../foundation/rechecks.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
@@ -169,8 +168,7 @@ export class DoubleBarrier {
   }
 
   async #children(limit: Limit): Promise<readonly string[]> {
-    const listing = unless(this.#client.children(this.path, limit.call), 'NoNode')
-    return (await limit.resultOf(listing)) ?? []
+    return (await limit.ifExists(this.#client.children(this.path, limit.call))) ?? []
   }
 
   #memberNode(): Parameters<typeof OwnNode.create>[1] {

@@ -33,7 +33,7 @@ export class Condition {
       await limit.wait((wake, fail) => {
         const waiter = { wake, fail }
         this.#waiters.add(waiter)
-        return () => this.#waiters.delete(waiter)
+        return [() => this.#waiters.delete(waiter)]
       })
     }
   }

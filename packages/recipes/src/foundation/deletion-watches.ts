@@ -139,5 +139,5 @@ export async function checkWatched(zk: BytesClient, path: string): Promise<void>
  * @throws ZooKeeperError, or the limit's error
  */
 export async function untilDeleted(zk: BytesClient, path: string, limit: Limit): Promise<void> {
-  await limit.wait((wake, fail) => onDeleted(zk, path, { deleted: wake, failed: fail }))
+  await limit.wait((wake, fail) => [onDeleted(zk, path, { deleted: wake, failed: fail })])
 }

@@ -53,7 +53,7 @@ function watchLostNode(holder: object, node: OwnNode): () => void {
   return recheck(zk, async () => {
     if (!isOld(lostAtMs)) return
     using limit = new Limit(clock, {}, { op: 'exists', path })
-    const isGone = node.isRemoved || (await node.find(limit)) === undefined
+    const isGone = node.isRemoved || !(await node.exists(limit))
     if (isGone || !stopByHolder.has(holder)) return willBeReleased(holder)
     const message = `The lock ${path} was lost but never released, so it blocks other clients and this one. Call release() on a lost lock before you acquire it again, or use run().`
     const error = new RecipeError('NotReleased', { path, message })

@@ -108,17 +108,17 @@ export class Limit implements Disposable {
 
   /**
    * Waits until `wake` or `fail` is called, or until the limit is reached.
-   * @param listen returns a function that stops listening
+   * @param listen returns the functions that stop listening
    * @throws the limit's error, or what `fail` was given
    */
   async wait(
-    listen: (wake: () => void, fail: (error: unknown) => void) => () => void,
+    listen: (wake: () => void, fail: (error: unknown) => void) => readonly (() => void)[],
   ): Promise<void> {
     this.check()
     const stops: (() => void)[] = []
     try {
       await new Promise<void>((resolve, reject) => {
-        stops.push(onAbort(this.signal, resolve), listen(resolve, reject))
+        stops.push(onAbort(this.signal, resolve), ...listen(resolve, reject))
       })
     } finally {
       for (const stop of stops) stop()
@@ -135,7 +135,7 @@ export class Limit implements Disposable {
     job.catch(() => {})
     await this.wait((wake, fail) => {
       job.then(wake, fail)
-      return () => {}
+      return []
     })
     return await job
   }
@@ -144,7 +144,7 @@ export class Limit implements Disposable {
   pause(delayMs: number): Promise<void> {
     return this.wait((wake) => {
       const alarm = this.clock.wakeAfter(delayMs, wake)
-      return () => alarm.cancel()
+      return [() => alarm.cancel()]
     })
   }
 

@@ -2,10 +2,11 @@
 import {
   type AbortSignalLike,
   type SessionId,
+  type Stat,
   ZooKeeperError,
   type ZooKeeperErrorCode,
 } from '@quorate/client/core'
-import { hasEnded, mayPass } from '@quorate/client/internal-core'
+import { hasEnded, mayPass, sharedSessionOf } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
 
 export {
@@ -40,19 +41,7 @@ export function isSessionOver(error: unknown): boolean {
 /** Resolves after the delay, or as soon as the signal aborts or the client ends, so that its timer keeps no process alive. */
 export function pause(zk: BytesClient, delayMs: number, signal?: AbortSignalLike): Promise<void> {
   if (hasEnded(zk) || signal?.aborted) return Promise.resolve()
-  return new Promise((resolve) => {
-    const end = (): void => {
-      alarm.cancel()
-      stopListening()
-      signal?.removeEventListener('abort', end)
-      resolve()
-    }
-    const alarm = zk.world.clock.wakeAfter(delayMs, end)
-    const stopListening = zk.on('state', () => {
-      if (hasEnded(zk)) end()
-    })
-    signal?.addEventListener('abort', end)
-  })
+  return sharedSessionOf(zk).pauses.wait(delayMs, signal)
 }
 
 const pauseMsMin = 50
@@ -69,6 +58,11 @@ export function pauseBeforeRetry(zk: BytesClient): Promise<void> {
 export function sessionOf(zk: BytesClient): SessionId | undefined {
   const id = zk.sessionId
   return id === undefined ? undefined : (BigInt.asUintN(64, id) as SessionId)
+}
+
+/** The session that owns the node, unsigned like {@link sessionOf}. */
+export function ownerOf({ ephemeralOwner }: Stat): SessionId {
+  return BigInt.asUintN(64, ephemeralOwner) as SessionId
 }
 
 /** Whether the call failed because its session expired, and that session has been renewed. */

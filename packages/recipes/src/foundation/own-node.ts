@@ -26,13 +26,13 @@ import { givingUpSession, removeNode, removeNodeIf } from './removal.ts'
  */
 export type LossPolicy = 'lease' | 'session'
 
-export class OwnNode {
+export class OwnNode implements CreatedNode {
   readonly zk: BytesClient
   readonly path: string
   readonly name: string
   /** The transaction that created the node. It is greater than the czxid of every earlier node. */
   readonly czxid: Zxid
-  readonly #owner: SessionId
+  readonly owner: SessionId
   readonly #lost: AbortSource = abortSource()
   readonly #releases: (() => void)[] = []
   readonly #onRefused: (error: unknown) => void
@@ -45,7 +45,7 @@ export class OwnNode {
     this.path = path
     this.name = name
     this.czxid = czxid
-    this.#owner = owner
+    this.owner = owner
     this.#onRefused = givingUpSession(zk, path)
     this.#releases.push(
       onDeleted(zk, path, {
@@ -107,25 +107,21 @@ export class OwnNode {
   /** Marks the node as holding a resource. With the policy 'lease', this opens a lease on the session. */
   hold(policy: LossPolicy = 'lease'): void {
     if (!this.isHeld) return
-    const stop = sharedSessionOf(this.zk)?.onClosing(() => this.#lose('the client was closed'))
-    if (stop !== undefined) this.#releases.push(stop)
+    const close = (): void => this.#lose('the client was closed')
+    this.#releases.push(sharedSessionOf(this.zk).onClosing(close))
     if (policy !== 'lease' || this.lost.aborted) return
     this.#lease ??= this.zk.sessionLease(() => this.#leaseEnded())
     this.#checkLease()
   }
 
-  /**
-   * Asks the leader whether a lost node has survived with its session.
-   * @returns what a new OwnNode needs to take it over, or undefined if it is gone
-   */
-  async find(limit: Limit): Promise<CreatedNode | undefined> {
-    const { zk, path, name, czxid } = this
+  /** Asks the leader whether a lost node has survived with its session. */
+  async exists(limit: Limit): Promise<boolean> {
+    const { zk, path } = this
     try {
       await zk.sync(path, limit.call)
-      const isOwn = (await zk.exists(path, limit.call)) !== null && sessionOf(zk) === this.#owner
-      return isOwn ? { path, name, czxid, owner: this.#owner } : undefined
+      return (await zk.exists(path, limit.call)) !== null && sessionOf(zk) === this.owner
     } catch (error) {
-      if (isSessionOver(error)) return undefined
+      if (isSessionOver(error)) return false
       throw limit.errorOf(error)
     }
   }
@@ -145,10 +141,11 @@ export class OwnNode {
     return this.#removal
   }
 
-  /** Deletes the node, but not a later one with the same name. */
+  /** Deletes the node, but not a later one with the same name, such as the next holder's. */
   async removeByCzxid(): Promise<void> {
-    const { zk, path, czxid } = this
-    if (sessionOf(zk) === this.#owner)
+    this.handOver()
+    const { zk, path, czxid, owner } = this
+    if (sessionOf(zk) === owner)
       await removeNodeIf(zk, path, (stat) => stat.czxid === czxid, {
         name: `${path} (czxid ${czxid})`,
         onRefused: this.#onRefused,
@@ -168,7 +165,7 @@ export class OwnNode {
 
   async #remove(): Promise<void> {
     this.#stop()
-    if (sessionOf(this.zk) === this.#owner) await removeNode(this.zk, this.path, this.#onRefused)
+    if (sessionOf(this.zk) === this.owner) await removeNode(this.zk, this.path, this.#onRefused)
   }
 
   #checkLease(): void {

@@ -8,7 +8,13 @@
  *    deleted, because no other client knows about it.
  * 3. A create that is cancelled at any point leaves no node behind while the session lives.
  */
-import { childPath, type CreateOptions, type SessionId, type Zxid } from '@quorate/client/core'
+import {
+  childPath,
+  type CreateOptions,
+  type SessionId,
+  type Stat,
+  type Zxid,
+} from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import { ensureContainer, nameOf } from './container.ts'
 import type { Limit } from './limit.ts'
@@ -17,6 +23,7 @@ import {
   isInNextSession,
   isTransient,
   mayHaveBeenApplied,
+  ownerOf,
   pauseBeforeRetry,
   sessionOf,
 } from './outcome.ts'
@@ -98,28 +105,15 @@ async function findProtected(
   prefix: string,
   limit: Limit,
 ): Promise<CreatedNode | undefined> {
-  try {
-    await zk.sync(parent, limit.call)
-    const children = await zk.children(parent, limit.call)
-    const name = children.find((child) => child.startsWith(prefix))
-    if (name === undefined) return undefined
-    const path = childPath(parent, name)
-    const stat = await zk.exists(path, limit.call)
-    return stat === null ? undefined : createdNode({ path, stat })
-  } catch (error) {
-    if (codeOf(error) === 'NoNode') return undefined
-    throw error
-  }
+  await zk.sync(parent, limit.call)
+  const children = await limit.ifExists(zk.children(parent, limit.call))
+  const name = children?.find((child) => child.startsWith(prefix))
+  if (name === undefined) return undefined
+  const path = childPath(parent, name)
+  const stat = await zk.exists(path, limit.call)
+  return stat === null ? undefined : createdNode({ path, stat })
 }
 
-function createdNode({
-  path,
-  stat,
-}: Awaited<ReturnType<BytesClient['createWithStat']>>): CreatedNode {
-  return {
-    path,
-    name: nameOf(path),
-    czxid: stat.czxid,
-    owner: BigInt.asUintN(64, stat.ephemeralOwner) as SessionId,
-  }
+export function createdNode({ path, stat }: { path: string; stat: Stat }): CreatedNode {
+  return { path, name: nameOf(path), czxid: stat.czxid, owner: ownerOf(stat) }
 }

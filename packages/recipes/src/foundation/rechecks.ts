@@ -106,7 +106,6 @@ export function untilEvent(
     const read = async (): Promise<void> => {
       if (await isMissed()) wake()
     }
-    const stops = [event.listen(wake), recheck(zk, read, fail)]
-    return () => stops.forEach((stop) => stop())
+    return [event.listen(wake), recheck(zk, read, fail)]
   })
 }

@@ -40,7 +40,7 @@ export function givingUpSession(zk: BytesClient, path: string): OnRefused {
     const nowMs = zk.world.clock.nowMs()
     deniedAtMs = refusalOf(error) === 'denial' ? Math.min(deniedAtMs, nowMs) : Infinity
     if (nowMs - deniedAtMs >= zk.timeout * LockTimes.leftover && sessionOf(zk) === session)
-      sharedSessionOf(zk)?.session.abandon(path)
+      sharedSessionOf(zk).session.abandon(path)
   }
 }
 
@@ -78,7 +78,7 @@ export function removeNodeIf(
  */
 export async function endBlock(zk: BytesClient, cleanup: Promise<void>): Promise<void> {
   try {
-    await (sharedSessionOf(zk)?.cleanup.wait(cleanup) ?? cleanup)
+    await sharedSessionOf(zk).openCalls.whileAnswered(cleanup, zk.world.clock)
   } catch (error) {
     if (!mayPass(error)) throw error
   }

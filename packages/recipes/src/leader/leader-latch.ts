@@ -206,10 +206,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     this.#states.publish({ isLeader: true, leadership })
     this.#election.check()
     try {
-      await limit.wait((wake) => {
-        const stops = [onAbort(node.lost, wake), resigned.listen(wake)]
-        return () => stops.forEach((stop) => stop())
-      })
+      await limit.wait((wake) => [onAbort(node.lost, wake), resigned.listen(wake)])
     } finally {
       this.#states.publish(following)
       node.abandon()

@@ -21,7 +21,7 @@ import {
 } from '../foundation/creation-order.ts'
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import type { Limit } from '../foundation/limit.ts'
-import { codeOf, isSessionOver } from '../foundation/outcome.ts'
+import { isSessionOver } from '../foundation/outcome.ts'
 import { OwnNode, underlyingError } from '../foundation/own-node.ts'
 import type { ProtectedNode } from '../foundation/protected-create.ts'
 import { isLockLost, RecipeError } from '../foundation/recipe-error.ts'
@@ -115,12 +115,9 @@ export async function contendersOf(
   if (needsCzxids(queue)) queue = sortByCzxid(queue, await czxidsOf(zk, parent, queue, limit))
   for (const { name } of queue) {
     const path = childPath(parent, name)
-    try {
-      const data = await zk.get(path, limit.call)
-      contenders.push({ path, id: data === null ? '' : platform.utf8Decode(data, 0, data.length) })
-    } catch (error) {
-      if (codeOf(error) !== 'NoNode') throw limit.errorOf(error)
-    }
+    const data = await limit.ifExists(zk.get(path, limit.call))
+    if (data === undefined) continue
+    contenders.push({ path, id: data === null ? '' : platform.utf8Decode(data, 0, data.length) })
   }
   return contenders
 }
@@ -177,18 +174,14 @@ class WaiterView {
   }
 }
 
-async function czxidsOf(
+function czxidsOf(
   zk: BytesClient,
   parent: string,
   nodes: readonly Sequenced[],
   limit: Limit,
 ): Promise<CzxidByName> {
   const names = nodes.map(({ name }) => name)
-  try {
-    return await readCzxids(zk, parent, names, limit.call)
-  } catch (error) {
-    throw limit.errorOf(error)
-  }
+  return limit.resultOf(readCzxids(zk, parent, names, limit.call))
 }
 
 async function childrenOf(
@@ -196,10 +189,5 @@ async function childrenOf(
   parent: string,
   limit: Limit,
 ): Promise<readonly string[]> {
-  try {
-    return await zk.children(parent, limit.call)
-  } catch (error) {
-    if (codeOf(error) === 'NoNode') return []
-    throw limit.errorOf(error)
-  }
+  return (await limit.ifExists(zk.children(parent, limit.call))) ?? []
 }

@@ -86,10 +86,10 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
     const attempt = this.#attempt!
     const lost = attempt.node!
     codeProbe('lock.lost-node-is-sought')
-    const found = await lost.find(limit)
+    const hasSurvived = await lost.exists(limit)
     if (attempt !== this.#attempt || attempt.node !== lost) return
-    if (found === undefined) return this.#forget(attempt)
-    attempt.node = new OwnNode(lost.zk, found)
+    if (!hasSurvived) return this.#forget(attempt)
+    attempt.node = new OwnNode(lost.zk, lost)
     attempt.node.hold(this.#lossPolicy)
     attempt.granted = Promise.resolve(attempt.node)
   }

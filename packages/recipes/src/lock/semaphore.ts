@@ -103,13 +103,10 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
         (await this.#countNodes(false, place)) > this.leaseCount ||
         (await this.#countNodes(change.happen, place)) > this.leaseCount
       if (isCrowded) tooManyLeases.abort()
-      await place.wait((wake, fail) => {
-        const stops = [
-          onDeleted(this.#client, inTheWay, { deleted: wake, failed: fail }),
-          change.listen(wake),
-        ]
-        return () => stops.forEach((stop) => stop())
-      })
+      await place.wait((wake, fail) => [
+        onDeleted(this.#client, inTheWay, { deleted: wake, failed: fail }),
+        change.listen(wake),
+      ])
     }
     try {
       return await reachFront(this.#client, { ...this.#turnPlace(), untilMoved }, part)
@@ -174,11 +171,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
       part.until(turn.lost, () => turn.lost.reason)
       const change = new OneTimeEvent()
       const options = { watch: waits && change.happen, ...part.call }
-      const children = await this.#client
-        .children(this.#leases, options)
-        .catch((error: unknown) => {
-          throw part.errorOf(error)
-        })
+      const children = await part.resultOf(this.#client.children(this.#leases, options))
       lease.check()
       if (children.length <= this.leaseCount) return true
       if (!waits) return false

@@ -31,6 +31,7 @@ import {
   hasEnded,
   mayHaveBeenApplied,
   mayResume,
+  ownerOf,
   pause,
   refusalOf,
   sessionOf,
@@ -339,7 +340,9 @@ export class PersistentNode<V> implements AsyncDisposable {
         this.#held = undefined
         wake()
       }
-      const stops = [
+      this.#wake = wake
+      return [
+        () => (this.#wake = (): void => {}),
         onDeleted(this.#zk, this.path, { deleted: lost, failed: fail }),
         this.#zk.on('state', ({ state }) => {
           const isEnd = state === 'expired' || state === 'closed'
@@ -347,11 +350,6 @@ export class PersistentNode<V> implements AsyncDisposable {
           if (isEnd || (isOther && this.#settings.mode.ephemeral)) lost()
         }),
       ]
-      this.#wake = wake
-      return () => {
-        this.#wake = (): void => {}
-        for (const stop of stops) stop()
-      }
     })
   }
 }
@@ -369,9 +367,4 @@ function closedAcl(
   const isDeliberate = version !== 0 && (openPerms & Perms.admin) === 0
   if (isDeliberate || (openPerms & ~openPermsOf(wanted)) === 0) return undefined
   return [...wanted, ...found.filter((entry) => !isWorld(entry))]
-}
-
-/** Unsigned, as session ids are compared here. */
-function ownerOf({ ephemeralOwner }: Stat): SessionId {
-  return BigInt.asUintN(64, ephemeralOwner) as SessionId
 }

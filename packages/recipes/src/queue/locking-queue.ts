@@ -11,7 +11,7 @@ import {
   type CallOptions,
   childPath,
   type CodecChoice,
-  type SessionId,
+  type Stat,
   type ValueCodec,
   type ValueOf,
   ZooKeeperError,
@@ -28,12 +28,14 @@ import {
   isTransient,
   mayHaveBeenApplied,
   mayPass,
+  ownerOf,
   pause,
   pauseBeforeRetry,
   sessionOf,
   Setbacks,
 } from '../foundation/outcome.ts'
 import { OwnNode } from '../foundation/own-node.ts'
+import { createdNode } from '../foundation/protected-create.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { endBlock, givingUpSession } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
@@ -167,15 +169,15 @@ export class LockingQueue<V> {
       this.#names.done(name, !isConsumed)
       if (!isConsumed) {
         // Not awaited. The removal checks the czxid, because the item's next holder may have a lock with the same name.
-        lock.remove().catch(() => {})
+        lock.removeByCzxid().catch(() => {})
         throw error
       }
-      await lock.remove()
+      await lock.removeByCzxid()
       return undefined
     }
   }
 
-  async #lock(path: string): Promise<ItemLock | undefined> {
+  async #lock(path: string): Promise<OwnNode | undefined> {
     const setbacks = new Setbacks(this.#zk.world, `The claim of ${path}`)
     const onRefused = givingUpSession(this.#zk, path)
     const failed = (error: unknown): Promise<void> => {
@@ -185,7 +187,7 @@ export class LockingQueue<V> {
     for (let isInDoubt = false; ;) {
       try {
         const { stat } = await this.#zk.createWithStat(path, this.#id, { ephemeral: true })
-        return new ItemLock(this.#zk, path, stat.czxid)
+        return itemLock(this.#zk, path, stat)
       } catch (error) {
         const code = codeOf(error)
         isInDoubt ||= mayHaveBeenApplied(error)
@@ -207,14 +209,14 @@ export class LockingQueue<V> {
   async #own(
     path: string,
     failed: (error: unknown) => Promise<void>,
-  ): Promise<ItemLock | undefined> {
+  ): Promise<OwnNode | undefined> {
     try {
       const { value, stat } = await this.#zk.getWithStat(path)
       const isOurs =
-        BigInt.asUintN(64, stat.ephemeralOwner) === sessionOf(this.#zk) &&
+        ownerOf(stat) === sessionOf(this.#zk) &&
         value?.length === this.#id.length &&
         value.every((byte, i) => byte === this.#id[i])
-      return isOurs ? new ItemLock(this.#zk, path, stat.czxid) : undefined
+      return isOurs ? itemLock(this.#zk, path, stat) : undefined
     } catch (error) {
       if (codeOf(error) === 'NoNode') return undefined
       if (!mayPass(error)) throw error
@@ -224,37 +226,11 @@ export class LockingQueue<V> {
   }
 }
 
-/** The ephemeral node that shows which consumer holds an item. */
-class ItemLock {
-  readonly zk: BytesClient
-  readonly path: string
-  readonly node: OwnNode
-  readonly session: SessionId | undefined
-
-  constructor(zk: BytesClient, path: string, czxid: number) {
-    this.zk = zk
-    this.path = path
-    this.session = sessionOf(zk)
-    const owner = this.session ?? (0n as SessionId)
-    this.node = new OwnNode(zk, { path, name: path.slice(path.lastIndexOf('/') + 1), czxid, owner })
-    this.node.hold()
-  }
-
-  /** Whether this lock still exists. @throws ZooKeeperError SessionExpired if its session has ended */
-  async exists(): Promise<boolean> {
-    await this.zk.sync(this.path)
-    const stat = await this.zk.exists(this.path)
-    if (sessionOf(this.zk) !== this.session)
-      throw new ZooKeeperError('SessionExpired', { path: this.path })
-    return stat?.czxid === this.node.czxid
-  }
-
-  /** Resolves when the lock is gone, or will go with its session. */
-  async remove(): Promise<void> {
-    this.node.handOver()
-    // If this lock was lost, the next holder's lock may have the same name.
-    await this.node.removeByCzxid()
-  }
+/** Holds the ephemeral node that shows which consumer has an item. */
+function itemLock(zk: BytesClient, path: string, stat: Stat): OwnNode {
+  const node = new OwnNode(zk, createdNode({ path, stat }))
+  node.hold()
+  return node
 }
 
 /**
@@ -264,7 +240,7 @@ class ItemLock {
 export class TakenItem<V> implements AsyncDisposable {
   /** The path of the item's node. */
   readonly path: string
-  readonly #lock: ItemLock
+  readonly #lock: OwnNode
   readonly #bytes: Uint8Array | null
   readonly #codec: ValueCodec<V>
   readonly #done: (isBack: boolean) => void
@@ -272,7 +248,7 @@ export class TakenItem<V> implements AsyncDisposable {
   #freeing: Promise<void> | undefined
 
   constructor(
-    lock: ItemLock,
+    lock: OwnNode,
     { path, bytes }: { readonly path: string; readonly bytes: Uint8Array | null },
     codec: ValueCodec<V>,
     done: (isBack: boolean) => void,
@@ -282,7 +258,7 @@ export class TakenItem<V> implements AsyncDisposable {
     this.#bytes = bytes
     this.#codec = codec
     this.#done = done
-    expectRelease(this, lock.node)
+    expectRelease(this, lock)
   }
 
   /**
@@ -295,17 +271,17 @@ export class TakenItem<V> implements AsyncDisposable {
 
   /** A fencing token, which is greater than that of every earlier holder of this item. */
   get token(): number {
-    return this.#lock.node.czxid
+    return this.#lock.czxid
   }
 
   /** Whether this consumer holds the item's lock, as far as this process knows. */
   get isHeld(): boolean {
-    return this.#consuming === undefined && this.#lock.node.isHeld
+    return this.#consuming === undefined && this.#lock.isHeld
   }
 
   /** Aborted with RecipeError LockLost when another consumer may hold the item. */
   get lost(): Signal {
-    return this.#lock.node.lost
+    return this.#lock.lost
   }
 
   /**
@@ -330,8 +306,8 @@ export class TakenItem<V> implements AsyncDisposable {
 
   #free(): Promise<void> {
     this.#freeing =
-      this.#freeing?.catch(() => this.#lock.remove()) ??
-      this.#lock.remove().finally(() => this.#done(true))
+      this.#freeing?.catch(() => this.#lock.removeByCzxid()) ??
+      this.#lock.removeByCzxid().finally(() => this.#done(true))
     return this.#freeing
   }
 
@@ -347,16 +323,16 @@ export class TakenItem<V> implements AsyncDisposable {
   }
 
   async #removeItem(): Promise<void> {
-    const { zk, node, session } = this.#lock
-    node.check()
-    node.handOver()
+    const { zk, path, owner } = this.#lock
+    this.#lock.check()
+    this.#lock.handOver()
     for (let isInDoubt = false; ;) {
       // The lock belongs to this consumer only while its session lives. After that, the node may be another consumer's.
-      if (sessionOf(zk) !== session) throw this.#lostError(isInDoubt)
+      if (sessionOf(zk) !== owner) throw this.#lostError(isInDoubt)
       try {
         // If the first attempt succeeded, a newer item and its lock may have the same names by now.
-        if (isInDoubt && !(await this.#lock.exists())) return
-        await zk.transaction().delete(this.path).delete(this.#lock.path).commit()
+        if (isInDoubt && !(await this.#isLocked())) return
+        await zk.transaction().delete(this.path).delete(path).commit()
         return
       } catch (error) {
         isInDoubt ||= mayHaveBeenApplied(error)
@@ -367,6 +343,15 @@ export class TakenItem<V> implements AsyncDisposable {
         await pauseBeforeRetry(zk)
       }
     }
+  }
+
+  /** @throws ZooKeeperError SessionExpired if the lock's session has ended */
+  async #isLocked(): Promise<boolean> {
+    const { zk, path, owner, czxid } = this.#lock
+    await zk.sync(path)
+    const stat = await zk.exists(path)
+    if (sessionOf(zk) !== owner) throw new ZooKeeperError('SessionExpired', { path })
+    return stat?.czxid === czxid
   }
 
   #lostError(isInDoubt: boolean, cause?: unknown): RecipeError {

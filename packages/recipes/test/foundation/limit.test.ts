@@ -11,7 +11,7 @@ describe('a limit', () => {
   it('ends a wait at its deadline, with the job in the error', async () => {
     using limit = new Limit(clock, { deadlineMs: 1 }, subject)
     await assert.rejects(
-      limit.wait(() => () => {}),
+      limit.wait(() => []),
       { code: 'OperationTimeout', op: 'acquire', path: '/lock', applied: 'no' },
     )
     assert.throws(() => limit.check(), { code: 'OperationTimeout' })
@@ -20,7 +20,7 @@ describe('a limit', () => {
   it('ends by the signal of the caller, with its reason as the cause', async () => {
     const source = new AbortController()
     using limit = new Limit(clock, { signal: source.signal }, subject)
-    const waiting = limit.wait(() => () => {})
+    const waiting = limit.wait(() => [])
     source.abort('enough')
     await assert.rejects(waiting, { code: 'Aborted', cause: 'enough' })
   })
@@ -45,12 +45,12 @@ describe('a limit', () => {
     let stopCount = 0
     await limit.wait((wake) => {
       wake()
-      return () => stopCount++
+      return [() => stopCount++]
     })
     await assert.rejects(
       limit.wait((_wake, fail) => {
         fail(new Error('broken'))
-        return () => stopCount++
+        return [() => stopCount++]
       }),
       /broken/,
     )
