@@ -70,7 +70,7 @@ export const leaseFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'client/src/session/send-window.ts',
-        original: 'cost < allowance.limit',
+        original: 'allowance.inFlight < allowance.limit',
         planted: 'true',
       },
     ],
