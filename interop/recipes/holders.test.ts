@@ -20,13 +20,18 @@ for (const underTest of serversOfEitherKind)
   describe(`holders on ${underTest.name}`, () => {
     test('a closing holder has lost its lock before a rival gets it', limits, async () => {
       await using server = await underTest.start(options)
-      await using proxy = await TcpProxy.start(server.port)
+      let isMuted = false
+      // Unlike `dropReplies`, this also hides that the server closes the connection.
+      await using proxy = await TcpProxy.start(server.port, {
+        forward: (client, dial) =>
+          void client.pipe(dial()).on('data', (bytes) => isMuted || client.write(bytes)),
+      })
       await using zk = new ZooKeeper(proxy.address)
       await using other = new ZooKeeper(server.address)
       const held = await new Mutex(zk, '/lock').acquire()
       const rival = new Mutex(other, '/lock').acquire()
       await until(async () => (await other.children('/lock')).length === 2)
-      proxy.dropReplies()
+      isMuted = true
       void zk.close()
       await rival
       assert.deepEqual([zk.state, held.isHeld, held.lost.aborted], ['connected', false, true])
