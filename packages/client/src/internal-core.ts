@@ -8,7 +8,7 @@ export {
   nameOf,
   parentOf,
 } from '@quorate/protocol/internal'
-export { sharedSessionOf } from './calls/caller.ts'
+export { callerOf } from './calls/caller.ts'
 export { readSubtreePage } from './changes/undo-calls.ts'
 export { shuffled } from './connection/server-list.ts'
 export { isTransient, mayPass, refusalOf, Setbacks } from './passing-errors.ts'

@@ -89,10 +89,28 @@ describe('a job that is slow to stop', () => {
       })
       await begun.promise
       const stopped = recipe[Symbol.asyncDispose]().then(() => zk[Symbol.asyncDispose]())
-      await server.advance(10_000)
+      await server.advance(5_900)
       assert.equal(await new Mutex(other, '/p/locks/a').tryAcquire(), undefined)
       end.resolve()
       await stopped
       assert.ok(await new Mutex(other, '/p/locks/a').tryAcquire())
     })
+})
+
+describe('a partitioner whose loop body', () => {
+  it('closes it frees its items at once', async () => {
+    const partitioner = setPartitioner(zk, '/p', { items: ['a'], settleMs: 0 })
+    await partitioner[Symbol.asyncIterator]().next()
+    await partitioner.close()
+    assert.ok(await new Mutex(other, '/p/locks/a').tryAcquire())
+  })
+
+  it('disposes of it waits for only one session timeout', async () => {
+    const partitioner = setPartitioner(zk, '/p', { items: ['a'], settleMs: 0 })
+    await partitioner[Symbol.asyncIterator]().next()
+    const disposed = partitioner[Symbol.asyncDispose]()
+    await server.advance(6_000)
+    await disposed
+    assert.ok(await new Mutex(other, '/p/locks/a').tryAcquire())
+  })
 })

@@ -101,8 +101,6 @@ export class Call implements Abortable, Bounded {
   readonly operation: Operation<unknown>
   /** Whether a server may have received the request. */
   wasSent = false
-  /** Set only while the send window is on. */
-  sentAtMs = 0
   /** Set only while tracing: the xid with which the request was last sent, or 0. */
   tracedXid: number | undefined
   /** The query that asks whether this write was applied, sent after a connection loss. Undefined if the server does not support it. */

@@ -9,15 +9,12 @@ import type { ReadOptions } from '../options.ts'
 import type { SharedSession } from '../session/shared-session.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
-/** For the calls that are not part of the public API. */
-export const callerByClient: WeakMap<object, Caller> = new WeakMap()
+/** A property with this key is also found through an application's proxy of the client. */
+export const callerKey: symbol = Symbol.for('quorate.caller')
 
-/** A property, unlike an entry of {@link callerByClient}, is also found through an application's proxy of the client. */
-export const sharedSessionKey: symbol = Symbol.for('quorate.sharedSession')
-
-/** What recipes need beyond the public API. */
-export function sharedSessionOf(client: object): SharedSession {
-  return Reflect.get(client, sharedSessionKey) as SharedSession
+/** For the recipes, and for the calls that are not part of the public API. */
+export function callerOf(client: object): Caller {
+  return Reflect.get(client, callerKey) as Caller
 }
 
 export class Caller {

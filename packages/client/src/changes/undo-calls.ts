@@ -8,7 +8,7 @@ import {
   type SubtreePage,
 } from '@quorate/protocol'
 import { backOffMs, CallBudget } from '../calls/call-budget.ts'
-import { callerByClient } from '../calls/caller.ts'
+import { callerOf } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'
 import { multiFailure } from '../nodes/transaction.ts'
 
@@ -18,7 +18,7 @@ export async function readSubtreePage(
   request: SubtreeHistoryRequest,
   waiting?: () => void,
 ): Promise<SubtreePage> {
-  const caller = callerByClient.get(client)!
+  const caller = callerOf(client)
   const { chroot, shared } = caller
   const node = chroot.resolve(request.path)
   const wanted = request.wanted?.map(({ zxid, path }) => ({
@@ -40,7 +40,7 @@ export async function readSubtreePage(
 }
 
 export function askToForget(client: object, path: string): Promise<ForgetReply> {
-  const caller = callerByClient.get(client)!
+  const caller = callerOf(client)
   return caller.call({}, () => operations.forgetHistory(caller.chroot.resolve(path)))
 }
 
@@ -49,7 +49,7 @@ export async function commitMulti(
   client: object,
   ops: readonly MultiOp[],
 ): Promise<readonly MultiResult[]> {
-  const caller = callerByClient.get(client)!
+  const caller = callerOf(client)
   const resolved = ops.map((op) => ({ ...op, path: caller.chroot.resolve(op.path).server }))
   const results = await caller.multi(resolved, {})
   const failure = multiFailure(

@@ -212,7 +212,7 @@ export class Connection implements FrameSink {
   canSend(call: Call): boolean {
     const isAtLimit = this.#terms !== undefined && this.#writesInFlight >= this.#terms.writesMax
     const isHeld = call.operation.isWrite && (isAtLimit || this.#holdsInFlight > 0)
-    this.#isCallWaiting = isHeld || !this.#window.admits(call, this.#inFlightByXid)
+    this.#isCallWaiting = isHeld || !this.#window.admits(call)
     return !this.#isCallWaiting
   }
 

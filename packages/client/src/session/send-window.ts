@@ -4,8 +4,8 @@
  * A burst begins with a fixed first round. Whenever a call has to wait, the window measures how long the link, the server and the
  * application take to complete the calls in flight. It then admits as much as they would complete in {@link LockTimes.round}.
  *
- * Writes are measured in bytes. Reads are counted, because the size of a reply is not known in advance. The last call may exceed the
- * limit, so a value of any size can be sent.
+ * Writes are measured in bytes. Reads are counted, because the size of a reply is not known in advance. Each type of read has its own
+ * limit, so that cheap listings do not open the window for large values. One call of each kind is always allowed.
  */
 import { assertInvariant } from '@quorate/protocol'
 import { isSimulated } from '@quorate/protocol/internal'
@@ -23,85 +23,100 @@ interface Times {
 const firstReads = 4
 const firstBytes = 16_000
 
+interface SentCall {
+  readonly sentAtMs: number
+  readonly cost: number
+}
+
 /** The calls that were in flight when another had to wait. */
 interface Round {
   /** Newest first. */
-  readonly calls: readonly { readonly sentAtMs: number; readonly cost: number }[]
+  readonly calls: readonly SentCall[]
   unanswered: number
 }
 
-class Allowance {
+/** The state of one kind of call. */
+interface Allowance {
   readonly first: number
+  readonly calls: Map<Call, SentCall>
   limit: number
-  inFlight = 0
-  round: Round | undefined
-
-  constructor(first: number) {
-    this.first = first
-    this.limit = first
-  }
+  inFlight: number
+  /** The estimate for a call that has not been serialized yet. */
+  lastCost: number
+  round?: Round | undefined
 }
 
 export class SendWindow {
   readonly #clock: Clock
   readonly #times: Times
-  readonly #reads: Allowance
-  readonly #writes: Allowance
+  readonly #allowanceByKind = new Map<number | 'write', Allowance>()
 
   constructor(clock: Clock, times: Times) {
     this.#clock = clock
     this.#times = times
-    this.#reads = new Allowance((firstReads * times.timeoutMs) / 1_000)
-    this.#writes = new Allowance((firstBytes * times.timeoutMs) / 1_000)
   }
 
-  /** @param inFlight the connection's calls, oldest first */
-  admits(call: Call, inFlight: ReadonlyMap<number, Call>): boolean {
+  admits(call: Call): boolean {
     if (!this.#times.leases.areInUse) return true
+    if (!call.isCaptured) this.#beginBurst()
     const allowance = this.#allowanceOf(call)
-    // A call that has not waited begins a new burst, whose calls may cost much more than those of the last one.
-    if (!call.isCaptured && allowance.inFlight < allowance.first) {
-      allowance.limit = allowance.first
-      allowance.round = undefined
-    }
-    if (allowance.inFlight < allowance.limit) return true
-    allowance.round ??= {
-      calls: [...inFlight.values()]
-        .filter((it) => this.#allowanceOf(it) === allowance)
-        .map((it) => ({ sentAtMs: it.sentAtMs, cost: costOf(it) }))
-        .toReversed(),
-      unanswered: allowance.inFlight,
-    }
+    const { inFlight, limit, lastCost } = allowance
+    if (inFlight === 0 || inFlight + (costOf(call) || lastCost) <= limit) return true
+    allowance.round ??= { calls: [...allowance.calls.values()].toReversed(), unanswered: inFlight }
     return false
   }
 
   sent(call: Call): void {
-    this.#allowanceOf(call).inFlight += costOf(call)
-    if (this.#times.leases.areInUse) call.sentAtMs = this.#clock.nowMs()
+    const cost = costOf(call)
+    if (cost === 0 || !this.#times.leases.areInUse) return
+    const allowance = this.#allowanceOf(call)
+    allowance.calls.set(call, { sentAtMs: this.#clock.nowMs(), cost })
+    allowance.inFlight += cost
+    allowance.lastCost = cost
   }
 
   answered(call: Call): void {
-    const allowance = this.#allowanceOf(call)
+    const allowance = this.#allowanceByKind.get(kindOf(call))
+    if (allowance?.calls.delete(call) !== true) return
     allowance.inFlight -= costOf(call)
     if (allowance.round !== undefined) allowance.round.unanswered -= costOf(call)
-    if (isSimulated())
-      assertInvariant(allowance.inFlight >= 0, 'only a call in flight leaves the window')
+    if (isSimulated()) assertInvariant(allowance.inFlight >= 0, 'a call keeps its cost in flight')
   }
 
   /** Call this after the application has worked on the replies. */
   update(): void {
-    for (const allowance of [this.#reads, this.#writes]) {
+    for (const allowance of this.#allowanceByKind.values()) {
       const { round } = allowance
       if (round === undefined || round.unanswered > 0) continue
-      allowance.limit =
-        costPerMs(round, this.#clock.nowMs()) * this.#times.timeoutMs * LockTimes.round
+      const roundMs = this.#times.timeoutMs * LockTimes.round
+      allowance.limit = costPerMs(round, this.#clock.nowMs()) * roundMs
+      allowance.round = undefined
+    }
+  }
+
+  /** No call is waiting. The next ones may cost much more than those that were measured. */
+  #beginBurst(): void {
+    for (const allowance of this.#allowanceByKind.values()) {
+      if (allowance.inFlight >= allowance.first) continue
+      allowance.limit = allowance.first
       allowance.round = undefined
     }
   }
 
   #allowanceOf(call: Call): Allowance {
-    return call.operation.isWrite ? this.#writes : this.#reads
+    let allowance = this.#allowanceByKind.get(kindOf(call))
+    if (allowance === undefined) {
+      const perSecond = call.operation.isWrite ? firstBytes : firstReads
+      const first = (perSecond * this.#times.timeoutMs) / 1_000
+      allowance = { first, calls: new Map(), limit: first, inFlight: 0, lastCost: 0 }
+      this.#allowanceByKind.set(kindOf(call), allowance)
+    }
+    return allowance
   }
+}
+
+function kindOf({ operation }: Call): number | 'write' {
+  return operation.isWrite ? 'write' : operation.type
 }
 
 /** The highest rate that the round proves: everything that was sent since some call has been completed by now. */
@@ -110,7 +125,7 @@ function costPerMs({ calls }: Round, nowMs: number): number {
   let rate = 0
   for (const { sentAtMs, cost } of calls) {
     completed += cost
-    if (cost > 0) rate = Math.max(rate, completed / (nowMs - sentAtMs))
+    rate = Math.max(rate, completed / (nowMs - sentAtMs))
   }
   return rate
 }

@@ -116,8 +116,8 @@ describe('a burst', () => {
   for (const [name, count, call, sentCount] of [
     ['reads', 120, read, 120],
     ['reads', 121, read, 120],
-    ['writes of 479 KB', 2, write(479_000), 2],
-    ['writes of 480 KB', 2, write(480_000), 1],
+    ['writes of 239 KB', 2, write(239_000), 2],
+    ['writes of 241 KB', 2, write(241_000), 1],
   ] as const)
     it(`of ${count} ${name} begins with ${sentCount}`, async () => {
       await leaseOn()
@@ -131,7 +131,7 @@ describe('a burst', () => {
   ] as const)
     for (const [name, count, call] of [
       ['reads', 120, read],
-      ['writes', 10, write(48_000)],
+      ['writes', 10, write(47_000)],
     ] as const)
       it(`of ${name} ${isKept ? 'keeps' : 'ends'} a lease if its first round takes ${roundMs} ms`, async () => {
         const lease = await leaseOn()

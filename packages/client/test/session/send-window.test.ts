@@ -44,7 +44,7 @@ describe('the send window', () => {
     start(5_000, read)
     assert.deepEqual(await roundTrips(150), [120, 4_880])
     start(40, write(200_000))
-    assert.deepEqual(await roundTrips(150), [3, 37])
+    assert.deepEqual(await roundTrips(150), [2, 38])
   })
 
   it('is not slowed down by an older call in flight', async () => {
@@ -60,7 +60,7 @@ describe('the send window', () => {
     start(1, write(470_000))
     await world.advance(7_000)
     start(100, write(20_000))
-    assert.deepEqual((await roundTrips(500)).slice(0, 2), [2, 25])
+    assert.deepEqual((await roundTrips(500)).slice(0, 2), [1, 23])
   })
 
   it('counts the time that the application spends on the replies', async () => {
@@ -86,7 +86,15 @@ describe('the send window', () => {
     await leaseOn()
     start(500, read)
     start(10, write(200_000))
-    assert.deepEqual(await roundTrips(150), [120, 383, 7])
+    assert.deepEqual(await roundTrips(150), [120, 382, 8])
+  })
+
+  it('does not trust the rate of one type of read for another', async () => {
+    await leaseOn()
+    start(1_000, read)
+    await roundTrips(0)
+    for (let n = 0; n < 300; n++) void zk.exists('/a').then(() => start(1, read))
+    assert.deepEqual(await roundTrips(150), [120, 300, 120, 60])
   })
 
   it('begins again with the first round on a new connection', async () => {
@@ -117,6 +125,7 @@ describe('the send window', () => {
   for (const [name, count, call, eachMs] of [
     ['slow reads', 600, read, 100],
     ['large writes', 200, write(50_000), 400],
+    ['uploads that each fill the first round', 6, write(470_000), 9_400],
     ['uploads that each take most of a third of the timeout', 6, write(900_000), 9_000],
   ] as const)
     it(`keeps a lease during ${name}`, async () => {

@@ -10,7 +10,7 @@ import {
   Xid,
 } from '@quorate/protocol'
 import type { ZooKeeperOptions } from '../../src/index.ts'
-import { sharedSessionOf } from '../../src/internal-core.ts'
+import { callerOf } from '../../src/internal-core.ts'
 import { setClient, useClient, world, zk } from '../support/fake-client.ts'
 import { typesOf } from '../support/fake-world.ts'
 import { settled } from '../support/settled.ts'
@@ -114,7 +114,7 @@ describe('a closing client', () => {
     await askToMove()
     void zk.close()
     void zk.close({ deadlineMs: 5_000 })
-    sharedSessionOf(zk).session.abandon('/lock')
+    callerOf(zk).shared.session.abandon('/lock')
     assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.closeSession])
     await world.dropConnection(0)
     await zk.close({ deadlineMs: 5_000 })
@@ -127,8 +127,8 @@ describe('an abandoned session', () => {
   it('expires once, without closing, and refuses later calls', async () => {
     await world.connect(zk, session)
     await world.dropConnection(0)
-    sharedSessionOf(zk).session.abandon('/lock')
-    sharedSessionOf(zk).session.abandon('/other')
+    callerOf(zk).shared.session.abandon('/lock')
+    callerOf(zk).shared.session.abandon('/other')
     await assert.rejects(zk.get('/a'), { code: 'SessionExpired', message: /delete \/lock/ })
     assertNothingLeft()
   })
@@ -137,7 +137,7 @@ describe('an abandoned session', () => {
     setClient('a', { pendingBytesMax: 100 })
     const written = await write()
     const drained = zk.drained()
-    sharedSessionOf(zk).session.abandon('/lock')
+    callerOf(zk).shared.session.abandon('/lock')
     await drained
     await world.settle()
     await world.accept(session)

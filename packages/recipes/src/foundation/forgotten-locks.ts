@@ -2,9 +2,9 @@
  * Reports a lock that was lost and never released. Its node stays, because a job may still be running, and so blocks every other client.
  *
  * A lock counts as forgotten once its node has outlasted the loss by a session timeout. The client then emits one warning, and rejects its
- * own acquisitions that have waited for as long at the same path. A lock that a recipe releases at the end of a job is never forgotten.
+ * own acquisitions that have waited as long, and that it leaves no place for. A lock that a recipe releases at the end of a job is never forgotten.
  */
-import { LockTimes } from '@quorate/client/internal-core'
+import { callerOf, LockTimes } from '@quorate/client/internal-core'
 import { onAbort } from './abort-source.ts'
 import type { BytesClient } from './bytes-client.ts'
 import { parentOf } from './container.ts'
@@ -14,20 +14,32 @@ import { recheck } from './rechecks.ts'
 import { RecipeError } from './recipe-error.ts'
 
 interface Wait {
-  /** The parent of the nodes that can block it. */
+  /** The server's path of the parent of the nodes that can block it. */
   readonly parent: string
   readonly limit: Limit
   readonly sinceMs: number
+  /** The number of holders that the lock admits, and the nodes of those that are forgotten. */
+  readonly placeCount: number
+  readonly forgotten: Set<string>
 }
 
-const waitsByClient = new WeakMap<BytesClient, Set<Wait>>()
+/** The key is shared by all views of a client. */
+const waitsByClient = new WeakMap<object, Set<Wait>>()
 const stopByHolder = new WeakMap<object, () => void>()
 
-/** Until the result is disposed of, a forgotten lock below `parent` ends the limit. */
-export function waitsAt(zk: BytesClient, parent: string, limit: Limit): Disposable {
-  const waits = waitsByClient.get(zk) ?? new Set()
-  const wait = { parent, limit, sinceMs: limit.clock.nowMs() }
-  waitsByClient.set(zk, waits.add(wait))
+/** Until the result is disposed of, `placeCount` forgotten locks below `path` end the limit. */
+export function waitsAt(zk: BytesClient, path: string, limit: Limit, placeCount = 1): Disposable {
+  const { shared, chroot } = callerOf(zk)
+  const waits = waitsByClient.get(shared) ?? new Set()
+  const parent = chroot.toServer(path)
+  const wait: Wait = {
+    parent,
+    limit,
+    sinceMs: limit.clock.nowMs(),
+    placeCount,
+    forgotten: new Set(),
+  }
+  waitsByClient.set(shared, waits.add(wait))
   return { [Symbol.dispose]: () => void waits.delete(wait) }
 }
 
@@ -46,6 +58,7 @@ export function willBeReleased(holder: object): void {
 function watchLostNode(holder: object, node: OwnNode): () => void {
   const { zk, path } = node
   const { clock } = zk.world
+  const { shared, chroot } = callerOf(zk)
   const isOld = (sinceMs: number): boolean =>
     clock.nowMs() - sinceMs >= zk.timeout * LockTimes.leftover
   const lostAtMs = clock.nowMs()
@@ -55,11 +68,13 @@ function watchLostNode(holder: object, node: OwnNode): () => void {
     using limit = new Limit(clock, {}, { op: 'exists', path })
     const isGone = node.isRemoved || !(await node.exists(limit))
     if (isGone || !stopByHolder.has(holder)) return willBeReleased(holder)
-    const message = `The lock ${path} was lost but never released, so it blocks other clients and this one. Call release() on a lost lock before you acquire it again, or use run().`
+    const message = `The lock ${path} was lost but never released, so it blocks other clients and this one. Call release() on a lost lock before you acquire it again.`
     const error = new RecipeError('NotReleased', { path, message })
     if (!hasWarned) zk.world.warn?.(error)
     hasWarned = true
-    for (const wait of waitsByClient.get(zk) ?? [])
-      if (wait.parent === parentOf(path) && isOld(wait.sinceMs)) wait.limit.end(error)
+    for (const wait of waitsByClient.get(shared) ?? []) {
+      if (wait.parent !== chroot.toServer(parentOf(path)) || !isOld(wait.sinceMs)) continue
+      if (wait.forgotten.add(node.name).size >= wait.placeCount) wait.limit.end(error)
+    }
   })
 }

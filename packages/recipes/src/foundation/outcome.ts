@@ -6,8 +6,9 @@ import {
   ZooKeeperError,
   type ZooKeeperErrorCode,
 } from '@quorate/client/core'
-import { hasEnded, mayPass, sharedSessionOf } from '@quorate/client/internal-core'
+import { callerOf, hasEnded, mayPass } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
+import { RecipeError } from './recipe-error.ts'
 
 export {
   hasEnded,
@@ -29,7 +30,10 @@ export function mayHaveBeenApplied(error: unknown): boolean {
 
 /** Whether a recipe should try again, in this session or the next. @param hasRun whether the servers have accepted its calls before */
 export function mayResume(zk: BytesClient, error: unknown, hasRun: boolean): boolean {
-  return !hasEnded(zk) && (mayPass(error, hasRun) || codeOf(error) === 'SessionExpired')
+  const isBlocked = error instanceof RecipeError && error.code === 'NotReleased'
+  return (
+    !hasEnded(zk) && (mayPass(error, hasRun) || codeOf(error) === 'SessionExpired' || isBlocked)
+  )
 }
 
 /** Whether the session that the call was made in has ended. */
@@ -41,7 +45,7 @@ export function isSessionOver(error: unknown): boolean {
 /** Resolves after the delay, or as soon as the signal aborts or the client ends, so that its timer keeps no process alive. */
 export function pause(zk: BytesClient, delayMs: number, signal?: AbortSignalLike): Promise<void> {
   if (hasEnded(zk) || signal?.aborted) return Promise.resolve()
-  return sharedSessionOf(zk).pauses.wait(delayMs, signal)
+  return callerOf(zk).shared.pauses.wait(delayMs, signal)
 }
 
 const pauseMsMin = 50

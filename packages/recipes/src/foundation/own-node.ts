@@ -7,7 +7,7 @@
  * 4. A lost node stays until it is removed or its session ends, because its holder may still be working.
  */
 import type { SessionId, SessionLease, Zxid } from '@quorate/client/core'
-import { LockTimes, sharedSessionOf } from '@quorate/client/internal-core'
+import { callerOf, LockTimes } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from './abort-source.ts'
 import { onDeleted } from './deletion-watches.ts'
@@ -108,7 +108,7 @@ export class OwnNode implements CreatedNode {
   hold(policy: LossPolicy = 'lease'): void {
     if (!this.isHeld) return
     const close = (): void => this.#lose('the client was closed')
-    this.#releases.push(sharedSessionOf(this.zk).onClosing(close))
+    this.#releases.push(callerOf(this.zk).shared.onClosing(close))
     if (policy !== 'lease' || this.lost.aborted) return
     this.#lease ??= this.zk.sessionLease(() => this.#leaseEnded())
     this.#checkLease()

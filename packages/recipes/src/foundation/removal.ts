@@ -8,7 +8,7 @@
  * gives its session up, because nothing else frees that place.
  */
 import { type CallOptions, childPath, type Stat } from '@quorate/client/core'
-import { LockTimes, sharedSessionOf } from '@quorate/client/internal-core'
+import { callerOf, LockTimes } from '@quorate/client/internal-core'
 import { type AbortSource, abortSource } from './abort-source.ts'
 import type { BytesClient } from './bytes-client.ts'
 import {
@@ -40,7 +40,7 @@ export function givingUpSession(zk: BytesClient, path: string): OnRefused {
     const nowMs = zk.world.clock.nowMs()
     deniedAtMs = refusalOf(error) === 'denial' ? Math.min(deniedAtMs, nowMs) : Infinity
     if (nowMs - deniedAtMs >= zk.timeout * LockTimes.leftover && sessionOf(zk) === session)
-      sharedSessionOf(zk).session.abandon(path)
+      callerOf(zk).shared.session.abandon(path)
   }
 }
 
@@ -78,7 +78,7 @@ export function removeNodeIf(
  */
 export async function endBlock(zk: BytesClient, cleanup: Promise<void>): Promise<void> {
   try {
-    await sharedSessionOf(zk).openCalls.whileAnswered(cleanup, zk.world.clock)
+    await callerOf(zk).shared.openCalls.whileAnswered(cleanup, zk.world.clock)
   } catch (error) {
     if (!mayPass(error)) throw error
   }

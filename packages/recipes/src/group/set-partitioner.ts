@@ -93,8 +93,8 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
   #changedAtMs: number
   #locks: HeldLock<'bytes'>[] = []
   #share: AbortSource | undefined
-  /** Resolves when the body of the `for await` loop has ended. Undefined if none is running. */
-  #loopBody: Promise<void> | undefined
+  /** Aborted when the latest body of the `for await` loop has ended. */
+  #loopBody: AbortSource | undefined
 
   constructor(zk: BytesClient, path: string, options: PartitionerOptions) {
     this.path = path
@@ -143,38 +143,40 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     try {
       while (!this.#closing.signal.aborted) {
         const share = await this.next()
-        const body = Promise.withResolvers<void>()
-        this.#loopBody = body.promise
-        try {
-          yield share
-        } finally {
-          this.#loopBody = undefined
-          body.resolve()
-        }
+        this.#loopBody = abortSource()
+        yield share
+        this.#loopBody.abort()
       }
     } catch (error) {
       if (!this.#closing.signal.aborted) throw error
     } finally {
+      this.#loopBody?.abort()
       // Close here, because the caller often has no other reference. Items would stay assigned to a member that no longer works on them.
       await endBlock(this.#zk, this.close())
     }
     return undefined
   }
 
-  /** Ends the current share and leaves the group. A running loop body keeps the share's locks until it ends. */
+  /** Releases the current share and leaves the group. */
   async close(): Promise<void> {
-    this.#closing.abort(new Error('The partitioner was closed.'))
-    this.#share?.abort(this.#closing.signal.reason)
+    this.#endShare()
     try {
-      if (this.#loopBody === undefined) await this.#release()
+      await this.#release()
     } finally {
       await this.#party.close()
     }
   }
 
-  /** Also waits for a running loop body, because closing the client next would free its locks. */
+  /** First waits for a running loop body. That wait ends after a session timeout, because the body itself may be the caller. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([endBlock(this.#zk, this.close()), this.#loopBody])
+    this.#endShare()
+    if (this.#loopBody !== undefined) await pause(this.#zk, this.#zk.timeout, this.#loopBody.signal)
+    await endBlock(this.#zk, this.close())
+  }
+
+  #endShare(): void {
+    this.#closing.abort(new Error('The partitioner was closed.'))
+    this.#share?.abort(this.#closing.signal.reason)
   }
 
   async #follow(): Promise<void> {

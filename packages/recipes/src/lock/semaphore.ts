@@ -57,7 +57,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
 
   async acquire(options: AcquireOptions = {}): Promise<HeldLock<C>> {
     using limit = this.#limit('acquire', options)
-    using _ = waitsAt(this.#client, this.#leases, limit)
+    using _ = waitsAt(this.#client, this.#leases, limit, this.leaseCount)
     for (;;) {
       const turn = await reachFront(this.#client, this.#turnPlace(), limit)
       const held = await this.#takeLease(turn, limit, { waits: true })

@@ -6,6 +6,7 @@ import { startInMemoryServer } from '@quorate/testkit'
 import { settled } from '../../../client/test/support/settled.ts'
 import {
   LeaderLatch,
+  LeaderSelector,
   MultiLock,
   Mutex,
   ReadWriteLock,
@@ -136,6 +137,35 @@ describe('a lost lock that is not released', () => {
     const again = settled(new Mutex(zk, '/l').acquire())
     await server.advance(90_000)
     assert.deepEqual([held.lost.aborted, again, warnings], [true, {}, []])
+  })
+
+  it('rejects a wait through another view of the client', async () => {
+    await using server = await startInMemoryServer()
+    const zk = await server.client({ timeout: 30_000 })
+    await new Mutex(zk, '/app/l').acquire()
+    const again = settled(new Mutex(zk.chroot('/app'), '/l').acquire())
+    await outage(server, 60_000)
+    assert.equal(again.error?.code, 'NotReleased')
+  })
+
+  it('ends no wait for a semaphore that has another lease, and no selector', async () => {
+    await using server = await startInMemoryServer()
+    const zk = await server.client({ timeout: 30_000 })
+    await new Semaphore(zk, '/s', 2).acquire()
+    const rival = await new Semaphore(await server.client({ timeout: 40_000 }), '/s', 2).acquire()
+    const lease = new Semaphore(zk, '/s', 2).acquire()
+    const held = await new Mutex(zk, '/l').acquire()
+    const led = Promise.withResolvers<void>()
+    const selector = new LeaderSelector(zk, '/l', () => {
+      led.resolve()
+      void selector.close()
+    })
+    const ended = selector.start()
+    await outage(server, 60_000)
+    await Promise.all([rival.release(), held.release()])
+    await server.advance(5_000)
+    await Promise.all([led.promise, ended])
+    assert.ok((await lease).isHeld)
   })
 
   it('ends no wait for another lock', async () => {

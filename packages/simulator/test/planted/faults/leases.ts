@@ -70,7 +70,7 @@ export const leaseFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'client/src/session/send-window.ts',
-        original: 'allowance.inFlight < allowance.limit',
+        original: 'inFlight === 0',
         planted: 'true',
       },
     ],
