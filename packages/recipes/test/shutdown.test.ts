@@ -30,7 +30,9 @@ describe('disposing of every recipe, and then of the client,', () => {
   it('removes the nodes at once if the server is well', async () => {
     const stop = await startService(zk)
     await stop()
-    const stats = await Promise.all((await other.subtree('/service')).map((it) => other.exists(it)))
+    const stats = await Promise.all(
+      (await other.subtree('/service')).map((path) => other.exists(path)),
+    )
     assert.ok(stats.length > 5)
     assert.deepEqual(
       stats.filter((stat) => stat?.ephemeralOwner === zk.sessionId),

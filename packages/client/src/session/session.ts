@@ -51,6 +51,7 @@ const nextStatesByState: Readonly<Record<SessionState, readonly SessionState[]>>
 }
 
 export class Session implements Successor {
+  readonly leases: SessionLeases
   readonly #world: World
   readonly #watches: WatchSource
   readonly #listener: SessionListener
@@ -106,7 +107,8 @@ export class Session implements Successor {
     this.#seen = start.seen
     this.#claim = new SessionClaim(options)
     this.#trace = new SessionTrace(world.tracer, this.#claim)
-    this.#times = new SessionTimes(options.timeoutMs, new SessionLeases(world.clock))
+    this.leases = new SessionLeases(world.clock)
+    this.#times = new SessionTimes(options.timeoutMs, this.leases)
     this.#link = new SessionLink(
       {
         options,
@@ -158,10 +160,6 @@ export class Session implements Successor {
   /** See `ZooKeeper.sessionLease`. */
   openLease(ended: (leftMs: number) => void, notice: number): SessionLease {
     return this.#link.openLease(ended, notice)
-  }
-
-  endLeases(): void {
-    this.#times.leases.end()
   }
 
   /** The server of the present connection. */

@@ -166,7 +166,7 @@ export class SharedSession {
     if (this.#isClosing) return
     this.#isClosing = true
     for (const listener of this.#closeListeners) listener()
-    this.#session.endLeases()
+    this.#session.leases.end()
   }
 
   /**

@@ -1,7 +1,7 @@
 /** Each number in docs/recipes/fencing.md, from both sides, with the default timeout of 30 seconds. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { encode, OpCode, pathRecord } from '@quorate/protocol'
+import { encode, pathRecord } from '@quorate/protocol'
 import { useClient, world, zk } from '../support/fake-client.ts'
 import type { SeenRequest } from '../support/fake-world.ts'
 import { leaseOn, quorate, read, serve, start, write } from '../support/slow-server.ts'
@@ -68,30 +68,30 @@ describe('a lease', () => {
     })
 })
 
+/** Two steps run in each iteration of the event loop, before and after the client reads its input. */
+function workInPairs(stepMs: number): void {
+  let answered: readonly SeenRequest[] = []
+  for (let pair = 0; pair < 5; pair++)
+    world.step(stepMs, () => {
+      answer(answered)
+      answered = world.lastLink.requests()
+      world.stall(stepMs)
+    })
+}
+
+/** Each step runs in an input callback that comes before the client's own, so a reply is read two steps after its heartbeat. */
+function workBeforeInput(stepMs: number, lease: { readonly leftMs: number }): void {
+  let answered: readonly SeenRequest[] = []
+  for (let step = 0; step < 6 && lease.leftMs > 0; step++)
+    world.step(0, () => {
+      const sent = world.lastLink.requests()
+      world.stall(stepMs)
+      if (lease.leftMs > 0) answer(answered)
+      answered = sent
+    })
+}
+
 describe('synchronous steps', () => {
-  /** Two steps run in each iteration of the event loop, before and after the client reads its input. */
-  function workInPairs(stepMs: number): void {
-    let answered: readonly SeenRequest[] = []
-    for (let pair = 0; pair < 5; pair++)
-      world.step(stepMs, () => {
-        answer(answered)
-        answered = world.lastLink.requests()
-        world.stall(stepMs)
-      })
-  }
-
-  /** Each step runs in an input callback that comes before the client's own, so a reply is read two steps after its heartbeat. */
-  function workBeforeInput(stepMs: number, lease: { readonly leftMs: number }): void {
-    let answered: readonly SeenRequest[] = []
-    for (let step = 0; step < 6 && lease.leftMs > 0; step++)
-      world.step(0, () => {
-        const sent = world.lastLink.requests()
-        world.stall(stepMs)
-        if (lease.leftMs > 0) answer(answered)
-        answered = sent
-      })
-  }
-
   for (const [server, session] of Object.entries({ Quorate: quorate, ZooKeeper: zooKeeper })) {
     for (const [stepMs, isKept] of [
       [4_999, true],

@@ -5,7 +5,7 @@
  */
 import type { CallOptions } from '@quorate/client/core'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
-import { ensureContainer, parentOf } from '../foundation/container.ts'
+import { ensureNode } from '../foundation/container.ts'
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
 import { codeOf, mayHaveBeenApplied } from '../foundation/outcome.ts'
@@ -46,23 +46,6 @@ export class Barrier {
 
   #limit(op: string, options: CallOptions): Limit {
     return new Limit(this.#client.world.clock, options, { op, path: this.path })
-  }
-}
-
-/** Creates a persistent node if it does not exist. */
-export async function ensureNode(zk: BytesClient, path: string, limit: Limit): Promise<void> {
-  for (;;) {
-    try {
-      await zk.create(path, undefined, limit.call)
-      return
-    } catch (error) {
-      const code = codeOf(error)
-      if (code === 'NodeExists') return
-      if (limit.isOver) throw limit.errorOf(error)
-      if (code === 'NoNode' && parentOf(path) !== '/')
-        await ensureContainer(zk, parentOf(path), limit)
-      else if (!mayHaveBeenApplied(error)) throw error
-    }
   }
 }
 

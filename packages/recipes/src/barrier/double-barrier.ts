@@ -12,6 +12,7 @@
  */
 import { type CallOptions, type Change, childPath } from '@quorate/client/core'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
+import { ensureNode } from '../foundation/container.ts'
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
@@ -19,7 +20,7 @@ import { untilEvent } from '../foundation/rechecks.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { removeNode } from '../foundation/removal.ts'
-import { ensureNode, removeWithin } from './barrier.ts'
+import { removeWithin } from './barrier.ts'
 
 /** Options of a {@link DoubleBarrier}. */
 export interface DoubleBarrierOptions {
@@ -120,20 +121,16 @@ export class DoubleBarrier {
 
   /** Whether the barrier has opened. If not, a watch reports when it does. */
   async #isOpen(limit: Limit): Promise<boolean> {
-    try {
-      const watch = { watch: this.#onChange, ...limit.call }
-      while ((await this.#client.exists(this.#readyPath, watch)) !== null) {
-        // Check `ready` and the members in one listing: a new member deletes a stale `ready` before it creates its own node.
-        const children = await this.#children(limit)
-        if (!children.includes(readyName)) continue
-        if (children.length > 1) return true
-        // All members of the previous round are gone, and the last one did not remove `ready`.
-        await removeWithin(this.#client, this.#readyPath, limit)
-      }
-      return false
-    } catch (error) {
-      throw limit.errorOf(error)
+    const watch = { watch: this.#onChange, ...limit.call }
+    while ((await limit.resultOf(this.#client.exists(this.#readyPath, watch))) !== null) {
+      // Check `ready` and the members in one listing: a new member deletes a stale `ready` before it creates its own node.
+      const children = await this.#children(limit)
+      if (!children.includes(readyName)) continue
+      if (children.length > 1) return true
+      // All members of the previous round are gone, and the last one did not remove `ready`.
+      await removeWithin(this.#client, this.#readyPath, limit)
     }
+    return false
   }
 
   /** All waits of this object share one listener, so cancelled waits do not accumulate listeners. */

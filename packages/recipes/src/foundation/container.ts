@@ -15,7 +15,7 @@ export { nameOf, parentOf } from '@quorate/client/internal-core'
  * @throws ZooKeeperError, or the limit's error
  */
 export function ensureContainer(zk: BytesClient, path: string, limit: Limit): Promise<void> {
-  return ensure(zk, path, { isContainer: true, limit })
+  return ensure(zk, path, { isContainer: true, ensureParent: ensureContainer, limit })
 }
 
 /**
@@ -24,16 +24,22 @@ export function ensureContainer(zk: BytesClient, path: string, limit: Limit): Pr
  * @throws ZooKeeperError, or the limit's error
  */
 export function ensurePersistent(zk: BytesClient, path: string, limit: Limit): Promise<void> {
-  return ensure(zk, path, { isContainer: false, limit })
+  return ensure(zk, path, { isContainer: false, ensureParent: ensurePersistent, limit })
+}
+
+/** Creates a persistent node if it does not exist, and its missing parents as containers. */
+export function ensureNode(zk: BytesClient, path: string, limit: Limit): Promise<void> {
+  return ensure(zk, path, { isContainer: false, ensureParent: ensureContainer, limit })
 }
 
 interface Wanted {
   readonly isContainer: boolean
+  readonly ensureParent: typeof ensureContainer
   readonly limit: Limit
 }
 
 async function ensure(zk: BytesClient, path: string, wanted: Wanted): Promise<void> {
-  const { limit } = wanted
+  const { ensureParent, limit } = wanted
   for (;;) {
     try {
       // The chroot is never created here. Read it, so that a caller gets NoNode if it is missing instead of retrying forever.
@@ -44,7 +50,7 @@ async function ensure(zk: BytesClient, path: string, wanted: Wanted): Promise<vo
       const code = codeOf(error)
       if (code === 'NodeExists') return
       if (limit.isOver) throw limit.errorOf(error)
-      if (code === 'NoNode' && parentOf(path) !== '/') await ensure(zk, parentOf(path), wanted)
+      if (code === 'NoNode' && parentOf(path) !== '/') await ensureParent(zk, parentOf(path), limit)
       else if (!mayHaveBeenApplied(error) && !isInNextSession(zk, error)) throw error
     }
   }

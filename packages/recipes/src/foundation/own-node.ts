@@ -38,7 +38,6 @@ export class OwnNode implements CreatedNode {
   readonly #onRefused: (error: unknown) => void
   #lease: SessionLease | undefined
   #removal: Promise<void> | undefined
-  #isRemovalRefused = false
 
   constructor(zk: BytesClient, { path, name, czxid, owner }: CreatedNode) {
     this.zk = zk
@@ -131,13 +130,9 @@ export class OwnNode implements CreatedNode {
     if (this.isHeld) this.#releases.push(recheck(this.zk, read))
   }
 
-  /** Deletes the node. Repeated calls return the same promise, unless it has been rejected. */
+  /** Deletes the node. A repeated call waits for the earlier one, and tries again if that fails. */
   remove(): Promise<void> {
-    if (this.#removal === undefined || this.#isRemovalRefused) {
-      this.#isRemovalRefused = false
-      this.#removal = this.#remove()
-      this.#removal.catch(() => (this.#isRemovalRefused = true))
-    }
+    this.#removal = this.#removal?.catch(() => this.#remove()) ?? this.#remove()
     return this.#removal
   }
 

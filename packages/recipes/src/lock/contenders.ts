@@ -13,7 +13,6 @@ import { childPath, type Zxid } from '@quorate/client/core'
 import { assertInvariant, codeProbe, isSimulated } from '@quorate/client/internal-core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import {
-  type CzxidByName,
   inheritedCzxid,
   needsCzxids,
   readCzxids,
@@ -26,6 +25,7 @@ import { OwnNode, underlyingError } from '../foundation/own-node.ts'
 import type { ProtectedNode } from '../foundation/protected-create.ts'
 import { isLockLost, RecipeError } from '../foundation/recipe-error.ts'
 import { type Sequenced, sortSequenced } from '../foundation/sequence.ts'
+import { inQueueOrder } from './lock-queue.ts'
 
 export interface Place extends ProtectedNode {
   /** The texts that precede the sequence number in the names of the queue's nodes. */
@@ -111,8 +111,8 @@ export async function contendersOf(
 ): Promise<readonly Contender[]> {
   const { platform } = zk.world
   const contenders: Contender[] = []
-  let queue = sortSequenced(await childrenOf(zk, parent, limit), kinds)
-  if (needsCzxids(queue)) queue = sortByCzxid(queue, await czxidsOf(zk, parent, queue, limit))
+  const names = await childrenOf(zk, parent, limit)
+  const queue = await limit.resultOf(inQueueOrder(zk, parent, names, kinds, limit.call))
   for (const { name } of queue) {
     const path = childPath(parent, name)
     const data = await limit.ifExists(zk.get(path, limit.call))
@@ -166,22 +166,13 @@ class WaiterView {
           !this.#czxidByName.has(name) &&
           (firstNames.has(name) || inheritedCzxid(name) !== undefined),
       )
-      const found = await czxidsOf(zk, parent, unknown, limit)
+      const names = unknown.map(({ name }) => name)
+      const found = await limit.resultOf(readCzxids(zk, parent, names, limit.call))
       for (const [name, czxid] of found) this.#czxidByName.set(name, czxid)
       // A node that has just disappeared may be a write lock that was downgraded: list again to see the read lock.
       if (found.size === unknown.length) return sortByCzxid(queue, this.#czxidByName)
     }
   }
-}
-
-function czxidsOf(
-  zk: BytesClient,
-  parent: string,
-  nodes: readonly Sequenced[],
-  limit: Limit,
-): Promise<CzxidByName> {
-  const names = nodes.map(({ name }) => name)
-  return limit.resultOf(readCzxids(zk, parent, names, limit.call))
 }
 
 async function childrenOf(

@@ -13,7 +13,6 @@ import { onDeleted } from '../foundation/deletion-watches.ts'
 import { waitsAt } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
-import { codeOf } from '../foundation/outcome.ts'
 import { untilEvent } from '../foundation/rechecks.ts'
 import { OwnNode, underlyingError } from '../foundation/own-node.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
@@ -120,13 +119,10 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
   async #countNodes(watch: (() => void) | false, limit: Limit): Promise<number> {
     const options = { watch, ...limit.call }
     for (;;) {
-      try {
-        return (await this.#client.children(this.#leases, options)).length
-      } catch (error) {
-        if (codeOf(error) !== 'NoNode') throw limit.errorOf(error)
-        // The parent of the leases does not exist yet, and a child watch cannot be set on a missing node.
-        await ensureContainer(this.#client, this.#leases, limit)
-      }
+      const names = await limit.ifExists(this.#client.children(this.#leases, options))
+      if (names !== undefined) return names.length
+      // The parent of the leases does not exist yet, and a child watch cannot be set on a missing node.
+      await ensureContainer(this.#client, this.#leases, limit)
     }
   }
 
