@@ -5,6 +5,7 @@ import {
   renderPendingMemory,
   renderTestKitStart,
 } from '../bench/client/client-report.ts'
+import { renderHolderTables } from '../bench/client/holder-report.ts'
 import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
 import { floodTables } from '../bench/floods/flood-report.ts'
 import { renderIdleTable } from '../bench/idle/idle-report.ts'
@@ -37,6 +38,7 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
     'peers-comparison': peerTables.comparison,
     tls: renderTlsTable,
     'writes-distance': renderWriteTable,
+    holder: renderHolderTables,
     writes: renderPublishedWrites,
     'peers-leader-changes': peerTables['leader-changes'],
     'floods-fairness': floodTables.fairness,
