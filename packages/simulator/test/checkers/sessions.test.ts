@@ -171,6 +171,14 @@ test('session-lifetimes: an unanswered handshake ends the silence, but only if i
   assert.match(verdictAt(120_000_000, asked, arrived)!, /still exists/)
 })
 
+test('session-lifetimes: a delayed ping ends the silence although its client has left', () => {
+  const left = { ...connected(1), type: 'disconnected' } as Observation
+  const arrived: Observation = { type: 'arrived', isFromDialler: true, connection: 1 }
+  assert.equal(verdictAt(60_000_000, left, arrived), undefined)
+  assert.match(verdictAt(60_000_000, left)!, /still exists/)
+  assert.match(verdictAt(120_000_000, left, arrived)!, /still exists/)
+})
+
 test('session-lifetimes: the last restart of all does not hide a session that never ends', () => {
   const { view } = recovered(1)
   const lead = leads('server1')

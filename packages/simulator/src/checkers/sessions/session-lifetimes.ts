@@ -69,8 +69,8 @@ export class SessionLifetimes implements Checker {
   readonly #latenessMs: number
   readonly #sessions = new Map<SessionId, SessionLife>()
   readonly #connections = new Map<number, Connected>()
-  /** Handshakes in flight. One that arrives ends its session's silence, even if the client leaves before the answer. */
-  readonly #askedByConnection = new Map<number, SessionId>()
+  /** A handshake or message that arrives ends its session's silence, even if the client has left the connection by then. */
+  readonly #sessionByConnection = new Map<number, SessionId>()
   /** The sessions of connected agents, which count as active. */
   readonly #serverByAgent = new Map<SessionId, string>()
   readonly #leadingSinceUs = new Map<string, number>()
@@ -89,11 +89,15 @@ export class SessionLifetimes implements Checker {
     this.#advance(atUs)
     switch (observation.type) {
       case 'resumeAsked':
-        this.#askedByConnection.set(observation.connection, observation.session)
+        this.#sessionByConnection.set(observation.connection, observation.session)
         return undefined
       case 'connected':
-        if (observation.isReadOnly === true) return undefined
+        if (observation.isReadOnly === true) {
+          this.#sessionByConnection.delete(observation.connection)
+          return undefined
+        }
         this.#connections.set(observation.connection, observation)
+        this.#sessionByConnection.set(observation.connection, observation.session)
         this.#life(observation.session, observation.timeoutMs, atUs)
         return undefined
       case 'disconnected':
@@ -175,14 +179,12 @@ export class SessionLifetimes implements Checker {
   }
 
   #arrived(connection: number, atUs: number): void {
-    const asked = this.#askedByConnection.get(connection)
-    this.#askedByConnection.delete(connection)
-    const resumed = asked === undefined ? undefined : this.#sessions.get(asked)
-    if (resumed !== undefined) resumed.heardAtUs = atUs
-    const known = this.#connections.get(connection)
-    const life = known === undefined ? undefined : this.#sessions.get(known.session)
-    if (known === undefined || life === undefined) return
+    const session = this.#sessionByConnection.get(connection)
+    const life = session === undefined ? undefined : this.#sessions.get(session)
+    if (life === undefined) return
     life.heardAtUs = atUs
+    const known = this.#connections.get(connection)
+    if (known === undefined) return
     const message = { atUs, server: known.server, timeoutMs: known.timeoutMs }
     if (dueUs(message) >= dueUs(life.heardByServer.get(known.server) ?? message))
       life.heardByServer.set(known.server, message)
