@@ -101,6 +101,8 @@ export class Call implements Abortable, Bounded {
   readonly operation: Operation<unknown>
   /** Whether a server may have received the request. */
   wasSent = false
+  /** Set only if the send window counts the call. */
+  sentAtMs: number | undefined
   /** Set only while tracing: the xid with which the request was last sent, or 0. */
   tracedXid: number | undefined
   /** The query that asks whether this write was applied, sent after a connection loss. Undefined if the server does not support it. */

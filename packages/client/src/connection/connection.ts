@@ -212,7 +212,7 @@ export class Connection implements FrameSink {
   canSend(call: Call): boolean {
     const isAtLimit = this.#terms !== undefined && this.#writesInFlight >= this.#terms.writesMax
     const isHeld = call.operation.isWrite && (isAtLimit || this.#holdsInFlight > 0)
-    this.#isCallWaiting = isHeld || !this.#window.admits(call)
+    this.#isCallWaiting = isHeld || !this.#window.admits(call, this.#inFlightByXid)
     return !this.#isCallWaiting
   }
 
@@ -276,7 +276,7 @@ export class Connection implements FrameSink {
     }
     call.sent(this.#writer.position - start)
     if (call.tracedXid !== undefined) call.tracedXid = xid
-    this.#window.sent(call)
+    this.#window.sent(call, this.#unflushedXid === noXid)
     this.#inFlightByXid.set(xid, call)
     if (call.operation.holdsWrites) this.#holdsInFlight++
     call.operation.sent?.(this.pushes, xid)

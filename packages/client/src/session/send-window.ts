@@ -23,22 +23,16 @@ interface Times {
 const firstReads = 4
 const firstBytes = 16_000
 
-interface SentCall {
-  readonly sentAtMs: number
-  readonly cost: number
-}
-
 /** The calls that were in flight when another had to wait. */
 interface Round {
   /** Newest first. */
-  readonly calls: readonly SentCall[]
+  readonly calls: readonly { readonly sentAtMs: number; readonly cost: number }[]
   unanswered: number
 }
 
 /** The state of one kind of call. */
 interface Allowance {
   readonly first: number
-  readonly calls: Map<Call, SentCall>
   limit: number
   inFlight: number
   /** The estimate for a call that has not been serialized yet. */
@@ -50,34 +44,44 @@ export class SendWindow {
   readonly #clock: Clock
   readonly #times: Times
   readonly #allowanceByKind = new Map<number | 'write', Allowance>()
+  #batchAtMs: number | undefined
 
   constructor(clock: Clock, times: Times) {
     this.#clock = clock
     this.#times = times
   }
 
-  admits(call: Call): boolean {
+  /** @param sentCalls the connection's calls in flight, oldest first */
+  admits(call: Call, sentCalls: ReadonlyMap<number, Call>): boolean {
     if (!this.#times.leases.areInUse) return true
     if (!call.isCaptured) this.#beginBurst()
     const allowance = this.#allowanceOf(call)
     const { inFlight, limit, lastCost } = allowance
     if (inFlight === 0 || inFlight + (costOf(call) || lastCost) <= limit) return true
-    allowance.round ??= { calls: [...allowance.calls.values()].toReversed(), unanswered: inFlight }
+    if (allowance.round !== undefined) return false
+    const calls = [...sentCalls.values()]
+      .filter((it) => it.sentAtMs !== undefined && kindOf(it) === kindOf(call))
+      .map((it) => ({ sentAtMs: it.sentAtMs!, cost: costOf(it) }))
+    allowance.round = { calls: calls.toReversed(), unanswered: inFlight }
     return false
   }
 
-  sent(call: Call): void {
+  /** @param isNewBatch whether the call is the first of a socket write. The others share its time, which saves reading the clock. */
+  sent(call: Call, isNewBatch: boolean): void {
     const cost = costOf(call)
+    call.sentAtMs = undefined
+    if (isNewBatch) this.#batchAtMs = undefined
     if (cost === 0 || !this.#times.leases.areInUse) return
+    this.#batchAtMs ??= this.#clock.nowMs()
     const allowance = this.#allowanceOf(call)
-    allowance.calls.set(call, { sentAtMs: this.#clock.nowMs(), cost })
+    call.sentAtMs = this.#batchAtMs
     allowance.inFlight += cost
     allowance.lastCost = cost
   }
 
   answered(call: Call): void {
-    const allowance = this.#allowanceByKind.get(kindOf(call))
-    if (allowance?.calls.delete(call) !== true) return
+    if (call.sentAtMs === undefined) return
+    const allowance = this.#allowanceOf(call)
     allowance.inFlight -= costOf(call)
     if (allowance.round !== undefined) allowance.round.unanswered -= costOf(call)
     if (isSimulated()) assertInvariant(allowance.inFlight >= 0, 'a call keeps its cost in flight')
@@ -108,7 +112,7 @@ export class SendWindow {
     if (allowance === undefined) {
       const perSecond = call.operation.isWrite ? firstBytes : firstReads
       const first = (perSecond * this.#times.timeoutMs) / 1_000
-      allowance = { first, calls: new Map(), limit: first, inFlight: 0, lastCost: 0 }
+      allowance = { first, limit: first, inFlight: 0, lastCost: 0 }
       this.#allowanceByKind.set(kindOf(call), allowance)
     }
     return allowance
