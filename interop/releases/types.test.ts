@@ -11,9 +11,13 @@ import { type ComparedRelease, comparedReleases } from './differences.ts'
 import { commitsByVersion } from './release-table.ts'
 import { typeChanges } from './type-changes.ts'
 
+/** The class is exported only as a type, so no program can call its constructor. */
+const takenItem = 'TakenItem(lock) has another type'
+
 /** No change is accepted for a release without an entry. */
 const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly string[]>>> = {
   '0.5.0': [
+    takenItem,
     // These types are not exported. They describe what one part of a server passes to another.
     'ConnectionHost.backlogGrew is missing',
     'ConnectionHost.requestTurnEnd is required',
@@ -36,6 +40,7 @@ const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly strin
     'TxnRecorder.txnStarting needs more arguments',
   ],
   '0.6.0': [
+    takenItem,
     // An index signature covers it, as `typed-program.ts` shows.
     'Calls.readSubtreeHistory is missing',
     // Programs for 0.5.0 leave these out, and no function returns this type.
@@ -48,7 +53,9 @@ const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly strin
     'Reading.access.recordingSinceMs is required',
     'Reading.access.usesKerberos is required',
   ],
+  '0.7.0': [takenItem],
   '0.8.0': [
+    takenItem,
     // Only the unsupported `tracer` members reach this type. Traces must not contain session IDs.
     'TracedClient.remotePort is required',
     'TracedClient.sessionId is missing',
