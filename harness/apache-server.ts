@@ -79,11 +79,9 @@ async function buildLauncher(): Promise<void> {
   if (existsSync(classArchive)) return
   mkdirSync(cache, { recursive: true })
   const directory = mkdtempSync(join(cache, 'build-'))
-  const [classes, jar, archive] = [
-    join(directory, 'classes'),
-    join(directory, 'jar'),
-    join(directory, 'archive'),
-  ]
+  const classes = join(directory, 'classes')
+  const jar = join(directory, 'jar')
+  const archive = join(directory, 'archive')
   await runChecked([
     '/usr/bin/javac',
     '-proc:none',

@@ -42,7 +42,8 @@ export class CertificateAuthority {
       key: this.#file(`${name}.key`),
       store: this.#file(`${name}-store.pem`),
     }
-    const [request, extensions] = [this.#file('request.pem'), this.#file('extensions')]
+    const request = this.#file('request.pem')
+    const extensions = this.#file('extensions')
     const names = ['localhost', ...hosts].map((host) => `DNS:${host}`)
     writeFileSync(extensions, `subjectAltName=${names.join(',')},IP:127.0.0.1\n`)
     this.#openssl('req', ...newKey, files.key, '-subj', `/CN=${name}`, '-out', request)

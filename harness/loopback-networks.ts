@@ -47,7 +47,8 @@ export class LoopbackNetworks {
 
   get #routes(): readonly (readonly string[])[] {
     return Array.from({ length: this.#count }, (_, at) => {
-      const [subnet, source] = [`${this.address(at + 1, 0)}/24`, this.address(at + 1, 254)]
+      const subnet = `${this.address(at + 1, 0)}/24`
+      const source = this.address(at + 1, 254)
       return ['table', 'local', 'local', subnet, 'dev', 'lo', 'src', source]
     })
   }

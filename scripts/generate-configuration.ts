@@ -89,10 +89,8 @@ function peerTwinOf(key: ConfigKey): ConfigKey | undefined {
 function allowedOf({ kind }: ConfigKey): string {
   if (kind.type === 'switch' || kind.type === 'interval') return kind.type
   if (kind.type !== 'integer') return describeKind(kind).replace('one of ', '')
-  const [least, unit] = [
-    kind.min === -int32Max ? 'integer' : `from ${kind.min}`,
-    kind.unit && ` (${kind.unit})`,
-  ]
+  const least = kind.min === -int32Max ? 'integer' : `from ${kind.min}`
+  const unit = kind.unit && ` (${kind.unit})`
   return (kind.max === int32Max ? least : `${kind.min} to ${kind.max}`) + unit
 }
 

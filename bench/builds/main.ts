@@ -104,7 +104,8 @@ function summary(samples: readonly Ratios[], name: keyof Ratios): Figures {
 
 const pairs: Ratios[] = []
 while (pairs.length < options.pairs) {
-  const [a, b] = [await launch(thisBuild, otherBuild), await launch(otherBuild, thisBuild)]
+  const a = await launch(thisBuild, otherBuild)
+  const b = await launch(otherBuild, thisBuild)
   pairs.push({ throughput: Math.sqrt(a.throughput * b.throughput), cpu: Math.sqrt(a.cpu * b.cpu) })
   console.log(JSON.stringify({ pair: pairs.length, ...pairs.at(-1) }))
 }

@@ -25,7 +25,8 @@ function costWorkloads(cluster: Cluster): readonly Workload[] {
   return writerCounts.map((conns) => ({
     name: `cost, ${conns} × 1`,
     async run(secs) {
-      const [fsyncs, messages] = [await fsyncCount(), await peerSegmentCount(cluster)]
+      const fsyncs = await fsyncCount()
+      const messages = await peerSegmentCount(cluster)
       const load = { conns, pipeline: 1, reads: 0, size: 1_024, nosetup: 1, warm: 0, secs }
       const commits = (await zkbench(cluster, 'load', load))['ops']!
       const figures = {

@@ -8,7 +8,8 @@ export function renderFsyncTable(medians: Medians): string {
   ]
   const median = (figure: string) => (name: string) =>
     medians.median('Quorate', { case: name, figure })
-  const [limit, measured] = [median('limitPerSecond'), median('perSecond')]
+  const limit = median('limitPerSecond')
+  const measured = median('perSecond')
   return `${medians.conditions}\n\n${table([
     ['Writes of 1 KiB', ...medians.cases],
     row('Fsync per round (µs)', median('fsyncUs')),

@@ -99,7 +99,8 @@ async function bytesPerSession(bodyBytes: number): Promise<number> {
 await record(options, { folder: 'outcomes' }, async (reporter) => {
   const txns = prepareTxns()
   // The fastest round counts, because other processes can only add to the time.
-  let [applyNs, applyWithoutNs] = [Infinity, Infinity]
+  let applyNs = Infinity
+  let applyWithoutNs = Infinity
   for (let round = 0; round < options.rounds; round++) {
     applyNs = Math.min(applyNs, applyAll(txns, true))
     applyWithoutNs = Math.min(applyWithoutNs, applyAll(txns, false))

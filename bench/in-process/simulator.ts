@@ -59,8 +59,13 @@ function reconfigurationsInto(zxids: Set<number>): Checker {
 }
 
 async function measure(name: string, warmUps: number): Promise<Figures> {
-  let [cpuSeconds, virtualSeconds, events, operations] = [0, 0, 0, 0]
-  let [elections, repairs, reconfigurations] = [0, 0, 0]
+  let cpuSeconds = 0
+  let virtualSeconds = 0
+  let events = 0
+  let operations = 0
+  let elections = 0
+  let repairs = 0
+  let reconfigurations = 0
   for (let run = 1 - warmUps; run <= options.seeds; run++) {
     const seed = run > 0 ? run : lastWarmUpSeed + run
     const before = process.cpuUsage()

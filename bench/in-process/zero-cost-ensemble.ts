@@ -199,7 +199,8 @@ class Member implements ConsensusHost {
   }
 
   #connect(target: Member, listener: DialListener): void {
-    const [near, far] = [new DirectLink(this.#tasks), new DirectLink(this.#tasks)]
+    const near = new DirectLink(this.#tasks)
+    const far = new DirectLink(this.#tasks)
     near.far = far
     far.far = near
     far.listener = target.engine.accept(far)

@@ -38,7 +38,8 @@ export async function compareRates(
     if (name === warmUpCase) return report(name, figures)
     rateBySide.set(side, Number(figures['perSecond']))
     if (rateBySide.size < contenders.length) return
-    const [perSecond, basePerSecond] = [rateBySide.get('own')!, rateBySide.get('base')!]
+    const perSecond = rateBySide.get('own')!
+    const basePerSecond = rateBySide.get('base')!
     report(name, { perSecond, basePerSecond, ratio: perSecond / basePerSecond })
     rateBySide.clear()
   })

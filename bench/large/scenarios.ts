@@ -163,7 +163,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   queue: {
     title: '30,000 multis advance a queue of 50,000 entries',
     async *load(crowd) {
-      const [length, data] = [crowd.scaled(50_000), randomBytes(200)]
+      const length = crowd.scaled(50_000)
+      const data = randomBytes(200)
       const entry = (i: number) => create(numbered(i, 13), { data })
       await crowd.write(length, entry)
       const workers = await crowd.open(30)

@@ -58,7 +58,8 @@ export class ServerMeter implements Disposable {
 
   #sampleWait(): void {
     if (this.#waitStart === undefined || !this.#server.isRunning) return
-    const [largest, { atMs, cpuMs }] = [this.#largest, this.#waitStart]
+    const largest = this.#largest
+    const { atMs, cpuMs } = this.#waitStart
     largest.blockMs = Math.max(largest.blockMs, performance.now() - atMs)
     largest.blockCpuMs = Math.max(largest.blockCpuMs, this.#sampleCpuMs() - cpuMs)
   }

@@ -80,7 +80,8 @@ export class Trial implements Disposable {
 
     await Promise.all(cluster.members.map((server) => server.start()))
     await cluster.awaitServing()
-    const [leader, version] = [await cluster.awaitLeader(), await cluster.version()]
+    const leader = await cluster.awaitLeader()
+    const version = await cluster.version()
     await createAt(leader, root)
     for (const server of cluster.members) {
       const meter = this.#resources.use(new ServerMeter(server, isSoak ? 500 : 20))

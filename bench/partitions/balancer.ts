@@ -61,7 +61,8 @@ async function observe(
   const startMs = performance.now()
   const before = await skewOf(operator, rates)
   let placement = await placementOf(operator)
-  let [moveCount, lastMoveMs] = [0, 0]
+  let moveCount = 0
+  let lastMoveMs = 0
   while (performance.now() - startMs < phaseMs) {
     await elapsed(sampleIntervalMs)
     const previous = placement

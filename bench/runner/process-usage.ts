@@ -26,7 +26,8 @@ export function watchThreads(pids: readonly number[]): () => number {
 
 /** @returns a function that gives the mean number of cores that the live threads of these processes have used since this call */
 export function watchCpus(pids: readonly number[]): () => number {
-  const [before, startMs] = [cpuNsByThread(pids), performance.now()]
+  const before = cpuNsByThread(pids)
+  const startMs = performance.now()
   return () => sum(cpuNsSince(before, pids)) / 1e6 / (performance.now() - startMs)
 }
 

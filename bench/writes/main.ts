@@ -111,7 +111,8 @@ async function start(chosen: readonly Place[], cluster: Cluster): Promise<Conten
       ...(nosetup && { nosetup }),
     }
     const plain = workloadOf(cluster, load, (figures) => {
-      const [p50Ms, p99Ms] = [figures['p50']! / 1_000, figures['p99']! / 1_000]
+      const p50Ms = figures['p50']! / 1_000
+      const p99Ms = figures['p99']! / 1_000
       return {
         version,
         ...rateOf(figures),

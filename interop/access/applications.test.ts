@@ -76,7 +76,8 @@ describe('kazoo and Curator in their own subtrees', { timeout: 300_000 }, () => 
 
   test('start with SASL below a parent that does not exist', async () => {
     for (const library of libraries) {
-      const [user, root] = [`${library}-sasl`, `/${library}/production/billing`]
+      const user = `${library}-sasl`
+      const root = `/${library}/production/billing`
       await quorate(`users add ${user} --password-file`, passwordFile('first'))
       await quorate(`grants add ${user} ${root} --allow write`)
       await launch({ library, mechanism: 'sasl', user, root })

@@ -9,7 +9,9 @@ const linesByLayout = {
   plain: [],
   partitioned: ['quorate.partitions=/apps/*', 'quorate.partitions.groups=1'],
 }
-const [user, root, settings] = ['orders', '/apps/orders', '/apps/orders/settings']
+const user = 'orders'
+const root = '/apps/orders'
+const settings = '/apps/orders/settings'
 
 for (const [layout, lines] of Object.entries(linesByLayout))
   test(

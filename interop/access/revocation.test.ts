@@ -9,11 +9,9 @@ import { until } from '../../harness/wait.ts'
 import { adminLines, administrator, logIn, passwordFile } from './administrator.ts'
 
 const authority = new CertificateAuthority(scratchDirectory('revocation'))
-const [server, shared, billing] = [
-  authority.issue('server'),
-  authority.issue('shared'),
-  authority.issue('billing'),
-]
+const server = authority.issue('server')
+const shared = authority.issue('shared')
+const billing = authority.issue('billing')
 const configuration = [
   ...adminLines,
   ...['ssl', 'ssl.quorum'].flatMap((prefix) => [

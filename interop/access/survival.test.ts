@@ -48,10 +48,8 @@ const linesByLayout = {
 
 for (const [layout, lines] of Object.entries(linesByLayout))
   test(`the rules survive each kind of restore of a ${layout} server`, limits, async () => {
-    const [scheduled, file] = [
-      scratchDirectory('scheduled'),
-      join(scratchDirectory('manual'), 'backup'),
-    ]
+    const scheduled = scratchDirectory('scheduled')
+    const file = join(scratchDirectory('manual'), 'backup')
     const configuration = [...adminLines, ...lines]
     await using source = await startQuorate({
       configuration: [...configuration, `quorate.backup.dir=${scheduled}`],

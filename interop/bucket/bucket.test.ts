@@ -11,7 +11,9 @@ import { CertificateAuthority } from '../../harness/certificates.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { type Exchange, faultyStore, hang, loseReply, minio, refuse } from './faulty-store.ts'
 
-const [a, b, large] = [Buffer.from('a'), Buffer.from('b'), randomBytes(16 * 2 ** 20)]
+const a = Buffer.from('a')
+const b = Buffer.from('b')
+const large = randomBytes(16 * 2 ** 20)
 
 test('lists and deletes more than a page, and nothing of a sibling prefix', async (t) => {
   const { bucket, url, names } = await faultyStore(t)

@@ -56,7 +56,8 @@ export async function faultyStore(t: TestContext, tls?: ServerOptions): Promise<
   const faults: { pattern: RegExp; fault: Fault; count: number }[] = []
   const serve = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { method, url: path, headers } = incoming
-    const [line, body] = [`${method} ${path}`, await buffer(incoming)]
+    const line = `${method} ${path}`
+    const body = await buffer(incoming)
     const forward = (): Promise<IncomingMessage> =>
       new Promise((resolve, reject) => {
         const target = { host: '127.0.0.1', port: minio.port, method, path, headers }
@@ -77,7 +78,8 @@ export async function faultyStore(t: TestContext, tls?: ServerOptions): Promise<
   const { port } = proxy.address() as AddressInfo
   for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
   Object.assign(process.env, storeEnvironment(port))
-  const [bucket, url] = [new Bucket(), `${minio.url}/${randomUUID()}/é +&%20/prod`]
+  const bucket = new Bucket()
+  const url = `${minio.url}/${randomUUID()}/é +&%20/prod`
   return {
     bucket,
     url,

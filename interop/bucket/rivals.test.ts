@@ -28,7 +28,8 @@ test('two active members that keep one backup lose no write', options, async (t)
   const write = () => zk.create(`/a/${count}`, `value ${count++}`)
   /** Writes while the next two such requests wait for each other, and until the work has ended. */
   const race = async (pattern: RegExp, work = () => Promise.resolve()): Promise<void> => {
-    let [arrivedCount, isDone] = [0, false]
+    let arrivedCount = 0
+    let isDone = false
     inject(pattern, ({ pass }) => (arrivedCount++, until(() => arrivedCount === 2).then(pass)), 2)
     const writing = until(() => write().then(() => isDone && arrivedCount === 2))
     await Promise.all([work().finally(() => (isDone = true)), writing])

@@ -38,7 +38,8 @@ test('retention deletes only its own names, and ignores a late manifest', option
   const rival = `${dirname(first)}/20200101T000000000Z-server9`
   await bucket.put(`${rival}/snapshot.1`, 'x')
   await write()
-  const [good, hollow] = [await take(), await take()]
+  const good = await take()
+  const hollow = await take()
   assert.deepEqual(await names(first), foreign)
   await bucket.delete((await names(hollow)).slice(1).map((name) => `${hollow}/${name}`))
   await take()
@@ -164,7 +165,8 @@ test('a damaged snapshot is not uploaded', async (t) => {
 
 test('a backup continues in a copy, in a bucket and back on disk', options, async (t) => {
   const { bucket, url, names, lines } = await faultyStore(t)
-  const [before, after] = [temporaryDirectory(), temporaryDirectory()]
+  const before = temporaryDirectory()
+  const after = temporaryDirectory()
   const configuration = [`quorate.backup.dir=${before}`, 'quorate.backup.interval=60s']
   await using server = await startQuorate({ configuration })
   await using zk = new ZooKeeper(server.address)

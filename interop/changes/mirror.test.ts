@@ -136,7 +136,8 @@ class MirrorRun implements AsyncDisposable {
   /** A purge needs a fourth snapshot of one group. The other writes of a short run may be spread too thinly for that. */
   async #writeUntilPurged(): Promise<void> {
     const { members } = this.#ensemble
-    const [countsBefore, unit] = [members.map(purgeCountOf), this.#random.pick(units)]
+    const countsBefore = members.map(purgeCountOf)
+    const unit = this.#random.pick(units)
     await until(
       async () => {
         this.writers.assertRunning()
@@ -151,7 +152,8 @@ class MirrorRun implements AsyncDisposable {
     const isLong = this.#serverKillCount++ % 4 === 0
     // A move would divide the missed writes between two groups, and neither might then send a snapshot.
     const candidates = isLong ? units.filter((it) => it !== movedUnit) : units
-    const [index, unit] = [this.#random.below(2), this.#random.pick(candidates)]
+    const index = this.#random.below(2)
+    const unit = this.#random.pick(candidates)
     const leader = await this.#ensemble.awaitLeader()
     const victim = isLeader ? leader : this.#ensemble.members.filter((it) => it !== leader)[index]!
     const goal = isLong ? longOutageWrites : shortOutageWrites

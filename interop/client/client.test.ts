@@ -67,7 +67,8 @@ for (const underTest of serversOfEitherKind)
       'tolerates existing and missing nodes without Keeper operations',
       { timeout },
       async () => {
-        const [a, b] = [`${root}/a`, `${root}/b`]
+        const a = `${root}/a`
+        const b = `${root}/b`
         assert.deepEqual(
           [await zk.createIfAbsent(a, 'old'), await zk.createIfAbsent(a)],
           [true, false],

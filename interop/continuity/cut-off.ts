@@ -57,7 +57,8 @@ class RelayedEnsemble extends ServerGroup<ServerProcess> {
 
   /** Keeps the link from the leader to this server busy for ten seconds. */
   async congest(leader: ServerProcess, server: ServerProcess): Promise<void> {
-    const [from, to] = [this.members.indexOf(leader) + 1, this.members.indexOf(server) + 1]
+    const from = this.members.indexOf(leader) + 1
+    const to = this.members.indexOf(server) + 1
     this.#network.narrow({ from, to }, 100_000)
     assert.ok(await tryCreate(leader, '/large', 'x'.repeat(1_000_000)))
   }

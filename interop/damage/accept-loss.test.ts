@@ -74,7 +74,8 @@ for (const [mode, fault] of majorities)
     async () => {
       await using servers = new DamagedEnsemble(mode)
       await servers.prepare()
-      const [shorter, longer] = [servers.member('leader'), servers.member('follower')]
+      const shorter = servers.member('leader')
+      const longer = servers.member('follower')
       await servers.reset(shorter, ['older log', 'flipped bit'])
       await servers.reset(longer, fault)
       await acceptLoss(shorter)
@@ -117,7 +118,8 @@ for (const [mode] of majorities)
 test('a server stops waiting for the absent peer of an emptied voter', { timeout }, async () => {
   await using servers = new DamagedEnsemble({})
   await servers.prepare()
-  const [intact, emptied] = [servers.member('leader'), servers.member('follower')]
+  const intact = servers.member('leader')
+  const emptied = servers.member('follower')
   await servers.reset(emptied, ['data and log directory', 'missing'])
   await Promise.all([intact.start(), emptied.start()])
   await intact.program.awaitOutput(/VOTER_EMPTIED/)

@@ -109,7 +109,8 @@ export class DamagedEnsemble implements AsyncDisposable {
 
   /** The damaged server returns with the lagging one. The only intact copy of the last writes returns later. */
   async besideLagging(role: Role, fault: Fault): Promise<Outcome> {
-    const [victim, lagging] = [this.member(role), this.member('lagging')]
+    const victim = this.member(role)
+    const lagging = this.member('lagging')
     this.#outsider = undefined
     await this.reset(victim, fault)
     const intact = (await this.#resetOthers(victim)).find((member) => member !== lagging)!

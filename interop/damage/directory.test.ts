@@ -72,7 +72,8 @@ for (const [mode, kinds] of [
   test(`every file has a row, with ${mode}`, { timeout }, async () => {
     await using servers = new ModeServers(mode)
     const group = await servers.start([...frequentPurges, 'audit.enable=true'])
-    const [zk, member] = [servers.connect(), group.members[1]!]
+    const zk = servers.connect()
+    const member = group.members[1]!
     const directory = member.dataDirectory
     await writeUntil(zk, `${directory}/undo-1/log.*`)
     await member.stop()
@@ -107,7 +108,8 @@ for (const mode of ['zab', 'raft,rocksdb'])
   test(`a damaged member without a leader keeps its files, with ${mode}`, { timeout }, async () => {
     await using servers = new ModeServers(`${mode},no-backups`)
     const { members } = await servers.start(frequentPurges)
-    const [zk, member] = [servers.connect(), members[0]!]
+    const zk = servers.connect()
+    const member = members[0]!
     await writeUntil(zk, `${member.dataDirectory}/undo-1/log.*`)
     await zk.close()
     await Promise.all(members.map((each) => each.stop()))

@@ -82,11 +82,9 @@ describe('the damage matrix', { concurrency: 2, timeout: 1_800_000 }, () => {
   it('an Apache ZooKeeper leader repairs a Quorate follower, which then votes', async () => {
     await using servers = new DamagedEnsemble({})
     await servers.prepare()
-    const [leader, victim, lagging] = [
-      servers.member('leader'),
-      servers.member('follower'),
-      servers.member('lagging'),
-    ]
+    const leader = servers.member('leader')
+    const victim = servers.member('follower')
+    const lagging = servers.member('lagging')
     leader.become('apache')
     await startAll([leader, lagging])
     await leader.awaitServing('leader')

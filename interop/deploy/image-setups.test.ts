@@ -25,7 +25,8 @@ const scriptsByRelease = {
   '0.6.0': await directoryAt('78128781', 'deploy/image'),
   '0.7.0': await directoryAt('6e8d362e', 'deploy/image'),
 }
-const [data, log] = ['/var/lib/zookeeper/data', '/var/lib/zookeeper/log']
+const data = '/var/lib/zookeeper/data'
+const log = '/var/lib/zookeeper/log'
 const wurstmeister = '/opt/zookeeper-3.4.13/data'
 const kafka = 'ZOOKEEPER_CLIENT_PORT=2181 ZOOKEEPER_TICK_TIME=2000'
 const pod =

@@ -131,7 +131,8 @@ async function writeSecrets(): Promise<void> {
 
 async function createVolumes(vendor: Vendor, host: number): Promise<void> {
   const home = join(scratch, `${vendor.name}-${host}`)
-  const [dataDir, dataLogDir] = [join(home, vendor.dataDir), join(home, vendor.dataLogDir)]
+  const dataDir = join(home, vendor.dataDir)
+  const dataLogDir = join(home, vendor.dataLogDir)
   for (const directory of [dataDir, dataLogDir]) mkdirSync(directory, { recursive: true })
   writeFileSync(join(dataDir, 'myid'), `${host}\n`)
   const common = `dataDir=${dataDir} dataLogDir=${dataLogDir} clientPort=2181 initLimit=10 syncLimit=5 admin.enableServer=false authProvider.1=${saslProvider}`

@@ -18,8 +18,10 @@ interface Setup {
   readonly unreadable?: string
 }
 
-const [bitnami, bitnamiConf] = ['/bitnami/zookeeper', '/opt/bitnami/zookeeper/conf']
-const [confluent, confluentLog] = ['/var/lib/zookeeper/data', '/var/lib/zookeeper/log']
+const bitnami = '/bitnami/zookeeper'
+const bitnamiConf = '/opt/bitnami/zookeeper/conf'
+const confluent = '/var/lib/zookeeper/data'
+const confluentLog = '/var/lib/zookeeper/log'
 const snapshotIn = (directory: string) => ({ [`${directory}/version-2/snapshot.0`]: '' })
 const logIn = (directory: string) => ({ [`${directory}/version-2/log.1`]: '' })
 const dataIn = (directory: string) => ({ ...snapshotIn(directory), ...logIn(directory) })

@@ -140,7 +140,8 @@ class FaultRun {
     const { durationMs, triesEveryKind = false } = this.#options
     await this.#prepare()
     await Promise.all(this.#members.map((member) => member.start()))
-    const [load, network] = [this.#load!, this.#network!]
+    const load = this.#load!
+    const network = this.#network!
     this.#print(`all serve after ${await this.#awaitRecovery()} ms`)
     load.start()
     const nemesis = new Nemesis({

@@ -63,7 +63,8 @@ function leaderCut(name: string, directions: Cuts['directions']): FaultKind {
 function halves({ members }: Scene, random: Prng): Cuts {
   const order = random.shuffled(members).map(({ id }) => id)
   const count = random.between(1, Math.max(1, Math.floor(order.length / 2)))
-  const [some, others] = [order.slice(0, count), order.slice(count)]
+  const some = order.slice(0, count)
+  const others = order.slice(count)
   const what = `${some.join(', ')} | ${others.join(', ')}`
   return { what, some, others, directions: 'both' }
 }

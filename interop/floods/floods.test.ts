@@ -91,7 +91,8 @@ for (const [mode, settings] of Object.entries(modes))
 
     for (const [index, [kind, { depth, prepare, send }]] of Object.entries(floods).entries())
       await context.test(kind, async () => {
-        const [path, name] = [`/floods/${kind}`, `noisy-${kind}`]
+        const path = `/floods/${kind}`
+        const name = `noisy-${kind}`
         await ordinary[1]!.create(path, '')
         await prepare?.(ordinary[1]!, path)
         const noisy = watched(name, 1)
@@ -120,7 +121,8 @@ for (const [mode, settings] of Object.entries(modes))
           await eventually(
             { what: 'the limit to contain the flood', timeoutMs: 10_000 },
             async () => {
-              const [before, startMs] = [count, performance.now()]
+              const before = count
+              const startMs = performance.now()
               await sleep(1_000)
               const allowed = (rate * (performance.now() - startMs)) / 1_000
               return (count > before && count - before <= 1.3 * allowed) || undefined

@@ -62,7 +62,8 @@ function wholeLines(text: string): string {
 
 /** Enters a command in zkCli, and waits until what it prints next matches. @returns the first group of the match */
 function askZkCli(zkCli: ChildProgram, command: string, answer: RegExp): Promise<string> {
-  const [outputStart, errorsStart] = [zkCli.output.length, zkCli.errors.length]
+  const outputStart = zkCli.output.length
+  const errorsStart = zkCli.errors.length
   zkCli.write(`${command}\n`)
   return zkCli.eventually(`zkCli to answer ${command}`, () => {
     const printed = [zkCli.output.slice(outputStart), zkCli.errors.slice(errorsStart)]

@@ -15,7 +15,8 @@ test(
   { timeout: 90_000 },
   async () => {
     const folder = scratchDirectory('backup')
-    const [config, dataDirectory] = [join(folder, 'zoo.cfg'), join(folder, 'data')]
+    const config = join(folder, 'zoo.cfg')
+    const dataDirectory = join(folder, 'data')
     writeFileSync(config, `dataDir=${dataDirectory}\nclientPort=0\nextendedTypesEnabled=true\n`)
     const restored = await runTool(restoreCommand, [fixturePath('snapshot.a.from-3.9.6'), config])
     assert.match(restored.output, /11 nodes\.\nEnds 1 session and deletes 1 ephemeral node/)

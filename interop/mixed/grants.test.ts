@@ -50,7 +50,9 @@ for (const [kind, consensus, lines] of [
         voters: ['quorate', 'quorate', kind],
         configuration,
       })
-      const [first, second, third] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
+      const first = ensemble.member(1)
+      const second = ensemble.member(2)
+      const third = ensemble.member(3)
       for (const [key, value] of Object.entries(adminSettings)) first.configure(key, value)
       await ensemble.startInOrder([2, 3])
       await adminRequest(

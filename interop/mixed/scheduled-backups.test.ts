@@ -15,7 +15,9 @@ import { runTool } from '../../packages/cli/test/tool-run.ts'
 
 test('an observer takes over the backups from a full follower', { timeout: 240_000 }, async () => {
   const folder = scratchDirectory('scheduled-backups')
-  const [small, large, dataDirectory] = [`${folder}/small`, `${folder}/large`, `${folder}/data`]
+  const small = `${folder}/small`
+  const large = `${folder}/large`
+  const dataDirectory = `${folder}/data`
   const authority = new CertificateAuthority(folder)
   const configuration = [
     'sslQuorum=true',
@@ -27,7 +29,9 @@ test('an observer takes over the backups from a full follower', { timeout: 240_0
   using disk = new SmallDisk(small, 1)
   const kinds = { voters: ['quorate', 'apache'], observers: ['quorate'] } as const
   await using ensemble = await Ensemble.create({ ...kinds, configuration })
-  const [follower, leader, observer] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
+  const follower = ensemble.member(1)
+  const leader = ensemble.member(2)
+  const observer = ensemble.member(3)
   follower.configure('quorate.backup.dir', small)
   observer.configure('quorate.backup.dir', large)
   await Promise.all([follower.start(), leader.start()])

@@ -52,7 +52,8 @@ async function restartLearner(
   const voters = [learnerKind, leaderKind, leaderKind]
   const properties = downtime.properties ?? {}
   await using ensemble = await Ensemble.start(mixedOptions({ voters, properties }))
-  const [leader, learner] = [ensemble.member(3), ensemble.member(1)]
+  const leader = ensemble.member(3)
+  const learner = ensemble.member(1)
   await writeNodes(leader, '/before', 20)
   await ensemble.awaitEqualZxids()
   await learner.stop()

@@ -31,7 +31,9 @@ function testCase(
       voters,
       configuration: [...configuration, ...settings],
     })
-    const [first, second, third] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
+    const first = ensemble.member(1)
+    const second = ensemble.member(2)
+    const third = ensemble.member(3)
     const [wrongPort] = await freePorts(1)
     for (const { configurationFile } of [first, second]) {
       const text = readFileSync(configurationFile, 'utf8')

@@ -82,7 +82,8 @@ export class Tenant {
     const repeatsPuts = this.library === 'curator'
     const problems = [...journalProblems(entries, { remaining, repeatsPuts })]
     for (const recipe of exclusiveRecipes) {
-      const [count, held] = [await zk.get(this.#counter(recipe)), progressOf(entries, recipe)]
+      const count = await zk.get(this.#counter(recipe))
+      const held = progressOf(entries, recipe)
       if (count !== String(held)) problems.push(`${recipe}: ${held} holders counted to ${count}`)
     }
     await this.#untilNoContenders(zk)

@@ -126,7 +126,8 @@ async function withConfig<T>(
 /** The first user to write creates the history. */
 async function shareConfig(first: 'owner' | 'writer'): Promise<void> {
   const name = `config-of-${first}`
-  const [kept, deleted] = [`/recipes/${name}`, `/recipes/${name}-deleted`]
+  const kept = `/recipes/${name}`
+  const deleted = `/recipes/${name}-deleted`
   for (const path of [kept, deleted]) {
     await owner.create(path, '"initial"', { acl: team })
     for (const user of [first, 'writer', 'writer2'] as const)

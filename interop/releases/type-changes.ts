@@ -24,7 +24,8 @@ const unsupported = /\/internal|\/data-tools|\/security\//
 
 /** @param directories two `packages` directories @returns the changes that can stop a program from compiling, such as `A.b is required` */
 export function typeChanges(directories: Pair<string>): string[] {
-  const [before, after] = [entryPoints(directories.before), entryPoints(directories.after)]
+  const before = entryPoints(directories.before)
+  const after = entryPoints(directories.after)
   const options = {
     module: ts.ModuleKind.NodeNext,
     lib: ['lib.es2024.d.ts'],

@@ -57,7 +57,8 @@ export function inline(page: string, text: string): string {
 
 /** The pages and blocks that are neither taken nor exempt, and the exemptions that match nothing. */
 export function omissions(): readonly string[] {
-  const [pages, left] = [new Set(unvisited), new Set(untaken)]
+  const pages = new Set(unvisited)
+  const left = new Set(untaken)
   const stale = exemptions.filter(({ page, pattern }) => {
     const exempt = [...left].filter((it) => it.page === page && pattern.test(it.text))
     for (const each of exempt) left.delete(each)

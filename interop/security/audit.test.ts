@@ -84,7 +84,8 @@ async function entriesOf(server: ServerProcess, file: string): Promise<readonly 
 }
 
 test('the audit entries equal those of Apache ZooKeeper', { timeout: 120_000 }, async () => {
-  const [apacheFile, quorateFile] = [join(folder, 'apache.log'), join(folder, 'quorate.log')]
+  const apacheFile = join(folder, 'apache.log')
+  const quorateFile = join(folder, 'quorate.log')
   const apache = await startApache({
     properties: {
       'zookeeper.audit.enable': 'true',

@@ -8,7 +8,9 @@ const panels = [
   { title: 'Write latency in each 5 s (ms)', series: ['median', 'slowest'], isLogarithmic: true },
 ]
 const colours = ['#0969da', '#bc4c00', '#1a7f37', '#8250df', '#57606a']
-const [width, height, panelHeight] = [740, 120, 180]
+const width = 740
+const height = 120
+const panelHeight = 180
 
 export function renderChart(evidence: Evidence, title: string): string {
   const count = (name: string): string => evidence.samples.at(-1)![name]!.toLocaleString('en')
@@ -32,7 +34,8 @@ function panel(
   { samples, faults }: Evidence,
   { title, series, isLogarithmic }: (typeof panels)[number],
 ): string[] {
-  const [start, end] = [samples[0]!.time, samples.at(-1)!.time + 1]
+  const start = samples[0]!.time
+  const end = samples.at(-1)!.time + 1
   const largest = quantile(
     samples.flatMap((it) => series.map((name) => it[name])),
     1,

@@ -49,7 +49,8 @@ export class Load {
   }
 
   async start(): Promise<void> {
-    const [probe, writer] = [this.#residents[0]!, this.#residents[1]!]
+    const probe = this.#residents[0]!
+    const writer = this.#residents[1]!
     await assert.rejects(writer.create('/ungranted'), { code: 'NoAuth' })
     for (const name of ['probe', 'settings', 'visitors', 'kazoo', 'curator', ...range(1_000)])
       await writer.create(`/soak/${name}`)
@@ -162,7 +163,8 @@ export class Load {
 
   async #runStockClient(library: string, source: string): Promise<void> {
     const { connectString, tls } = this.#servers
-    const [path, marker] = [`/soak/${library}`, join(this.#directory, library)]
+    const path = `/soak/${library}`
+    const marker = join(this.#directory, library)
     const args = [connectString, tls.ca, tls.cert, path, marker]
     const program = await ChildProgram.start(
       clientCommand(join(import.meta.dirname, 'programs', source), args),

@@ -19,7 +19,9 @@ import { TcpProxy } from '../../harness/tcp-proxy.ts'
 import { until } from '../../harness/wait.ts'
 
 const limits = { timeout: 180_000 }
-const [ready, disk, commits] = ['ready', 'DISK_STALLED', 'COMMITS_STALLED']
+const ready = 'ready'
+const disk = 'DISK_STALLED'
+const commits = 'COMMITS_STALLED'
 const partitions = [
   'quorate.partitions=/t/*',
   'quorate.partitions.groups=1',
@@ -168,10 +170,8 @@ for (const { what, logs, codes, tolerance, lines } of hangs)
       configuration: settings(...lines),
     })
     const { members } = ensemble
-    const [hung, sound] = [
-      members[codes.indexOf(disk)]!,
-      members[codes.findIndex((it) => it !== disk)]!,
-    ]
+    const hung = members[codes.indexOf(disk)]!
+    const sound = members[codes.findIndex((it) => it !== disk)]!
     await start(ensemble)
     await using _ = await keepWriting(sound)
     if (logs.includes('groups')) {

@@ -43,7 +43,8 @@ export class Workload implements AsyncDisposable {
     const { stalled, spare, hasKeeperApi } = this.#servers
     const words = ['conf', 'dirs', 'mntr', ...(hasKeeperApi ? ['lgif'] : [])]
     for (const server of stalled) {
-      const [writer, reader] = [await this.#connect(server), await this.#connect(server)]
+      const writer = await this.#connect(server)
+      const reader = await this.#connect(server)
       const { name } = server
       const value = 'x'.repeat(40_000 / stalled.length)
       this.#repeat(`write on ${name}`, 250, () => this.#write(writer, value))

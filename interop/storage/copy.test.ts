@@ -26,7 +26,8 @@ async function filled(settings: readonly string[], ballast: Ballast) {
   const ensemble = await Ensemble.create({ ...threeServers, configuration })
   try {
     await startAll([ensemble.member(1), ensemble.member(2)])
-    const [leader, newcomer] = [await ensemble.awaitLeader(), ensemble.member(3)]
+    const leader = await ensemble.awaitLeader()
+    const newcomer = ensemble.member(3)
     await ballast.write(leader.port)
     return { ensemble, leader, newcomer, [Symbol.asyncDispose]: () => ensemble.dispose() }
   } catch (error) {

@@ -10,10 +10,8 @@ import { runKillRounds } from './kill-rounds.ts'
 const { values } = parseArgs({
   options: { rounds: { type: 'string', default: '200' }, seed: { type: 'string', default: '1' } },
 })
-const [rounds, seed] = [
-  wholeNumber('rounds', values.rounds, 1),
-  wholeNumber('seed', values.seed, 1),
-]
+const rounds = wholeNumber('rounds', values.rounds, 1)
+const seed = wholeNumber('seed', values.seed, 1)
 
 const started = performance.now()
 const { kills, acknowledgedCount } = await runKillRounds(rounds, seed)

@@ -18,7 +18,9 @@ test(
         properties: { 'zookeeper.forceSnapshotSync': 'true' },
       }),
     )
-    const [memory, stored, apache] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
+    const memory = ensemble.member(1)
+    const stored = ensemble.member(2)
+    const apache = ensemble.member(3)
     stored.configure('quorate.storage', 'rocksdb')
     stored.configure('quorate.storage.cacheMb', '1')
     await ensemble.startInOrder([2, 3])

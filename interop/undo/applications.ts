@@ -23,7 +23,8 @@ export async function startApplications(servers: ModeServers): Promise<Applicati
   // The queue has been in use for long, so the names of a new queue do not collide with its own.
   await zk.delete(await zk.create(`${jobs}/${sequenceMarker(1_000_000)}`))
   await groupMember(zk, workers, { id: 'a', value: 'idle' }).ready()
-  const [producer, consumer] = [queue(servers.connect(), jobs), queue(servers.connect(), jobs)]
+  const producer = queue(servers.connect(), jobs)
+  const consumer = queue(servers.connect(), jobs)
   const consumed: number[] = []
   let producedCount = 0
   const produce = () => producer.put(`${producedCount++}`)

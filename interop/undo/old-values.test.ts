@@ -38,7 +38,8 @@ const words = ['full', 'overwritten', 'behind', 'wiped', 'grants']
 const timeoutMs = 1_200_000
 const owned = [{ perms: Perms.all, id: { scheme: 'digest', id: digestId('app:secret') } }]
 const environment = { QUORATE_DIGEST_USER: 'app', QUORATE_DIGEST_PASSWORD: 'secret' }
-const [small, large] = ['/app/small', '/app/large']
+const small = '/app/small'
+const large = '/app/large'
 
 const isPrivate = (path: string) => path.endsWith('7')
 const aclOf = (path: string) => (isPrivate(path) ? owned : openAcl)
@@ -98,7 +99,8 @@ async function assertPrivate(
   connection: readonly string[],
 ): Promise<void> {
   const server = servers.group.members[0]!
-  const [owner, other] = [servers.connect({}, server.address), servers.connect({}, server.address)]
+  const owner = servers.connect({}, server.address)
+  const other = servers.connect({}, server.address)
   await owner.addAuth('digest', 'app:secret')
   const requests = []
   for (let group = 0; group < groupCount; group++) {
@@ -156,7 +158,8 @@ async function measured(
   await writer.sync()
   const read = () => Promise.all(clients.map((zk) => zk.get(path)))
   const before = await peakMebibytes(members, read)
-  const [reads, writes] = [repeat(10, read), repeat(10, () => writer.set(path, ''))]
+  const reads = repeat(10, read)
+  const writes = repeat(10, () => writer.set(path, ''))
   const peaks = await peakMebibytes(members, work)
   return `${Math.round(performance.now() - startMs)} ms; slowest read ${await reads()} ms, write ${await writes()} ms; ${before.join('/')} MiB grew to ${peaks.join('/')}`
 }
@@ -165,7 +168,8 @@ for (const name of modes)
   test(`values older than the history come back: ${name}`, { timeout: timeoutMs }, async (t) => {
     await using servers = new ModeServers(`${name},no-backups`, words)
     const { mode } = servers
-    const [isFull, overwrites] = [servers.has('full'), servers.has('overwritten')]
+    const isFull = servers.has('full')
+    const overwrites = servers.has('overwritten')
     const ensemble = await servers.start([
       ...(mode.isPartitioned
         ? ['quorate.partitions=/app/*,/other/*', 'quorate.partitions.groups=2']

@@ -145,7 +145,8 @@ for (const name of modes.split(' '))
       const zk = servers.connect({ onExpired: 'renew' })
       await using operator = new PartitionOperator(ensemble.connectString)
       await plant(zk, nodeCount)
-      const [state, counters] = [await stateOf(zk, root), await countersOf(zk)]
+      const state = await stateOf(zk, root)
+      const counters = await countersOf(zk)
       const assertBack = async (): Promise<void> => {
         await assertState(zk, root, state)
         for (const [at, counter] of (await countersOf(zk)).entries())
@@ -235,7 +236,8 @@ test('a subtree of Apache ZooKeeper is undone from its data directory', { timeou
   await using server = await startApache()
   await using zk = new ZooKeeper(server.address)
   await plant(zk, 1_000)
-  const [state, counters] = [await stateOf(zk, root), await countersOf(zk)]
+  const state = await stateOf(zk, root)
+  const counters = await countersOf(zk)
   const args = [
     'undo',
     root,

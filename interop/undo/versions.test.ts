@@ -58,7 +58,8 @@ test(
       voters: [apache, earlier, quorate],
       configuration,
     })
-    const [zookeeper, old] = [ensemble.member(1), ensemble.member(2)]
+    const zookeeper = ensemble.member(1)
+    const old = ensemble.member(2)
     await plantAndDelete(old)
     assert.equal(await succeed(old, 'undo', '/t', '--deleted', '--yes'), '')
     assert.equal(await succeed(zookeeper, 'import', fixturePath('export-v3.json')), '')

@@ -12,7 +12,9 @@ import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { SmallDisk } from '../../harness/small-disk.ts'
 import { mirrorMode } from '../changes/mirror-mode.ts'
 
-const [nodeCount, valueBytes, writerCount] = [500, 100_000, 50]
+const nodeCount = 500
+const valueBytes = 100_000
+const writerCount = 50
 const passCount = (Number(process.env['INTEROP_VOLUME_GB'] ?? 1) * 1e9) / nodeCount / valueBytes
 const noise = randomBytes(2 * valueBytes)
 const nodes = Array.from({ length: nodeCount }, (_, node) => node)

@@ -40,7 +40,8 @@ function neededVersions(elf: Buffer): ReadonlyMap<string, NeededVersion> {
   })
   const section = (name: keyof typeof sectionTypes) =>
     sections.find(({ type }) => type === sectionTypes[name])!
-  const [dynsym, versym] = [section('dynsym'), section('versym')]
+  const dynsym = section('dynsym')
+  const versym = section('versym')
   const nameAt = (at: number) => {
     const start = sections[dynsym.link]!.start + word(at)
     return elf.toString('latin1', start, elf.indexOf(0, start))

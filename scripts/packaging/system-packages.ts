@@ -72,7 +72,8 @@ export function buildDebianPackage(release: Release): string {
   const { version, arch } = release
   const root = installedFiles(release, 'vendor-completions')
   const place = (path: string) => placeIn(root, path)
-  let [sums, sizeKb] = ['', 0]
+  let sums = ''
+  let sizeKb = 0
   const files = readdirSync(root, { recursive: true, withFileTypes: true }).filter((it) =>
     it.isFile(),
   )

@@ -11,7 +11,8 @@ import { HistoryGatherer, type LoggingServer } from './committed-history.ts'
 import { describeLogs } from './log-evidence.ts'
 
 const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
-const [epoch1, epoch2] = [0x1_0000_0000, 0x2_0000_0000]
+const epoch1 = 0x1_0000_0000
+const epoch2 = 0x2_0000_0000
 
 function append(log: TxnLog, ...zxids: readonly Zxid[]): void {
   for (const zxid of zxids) log.append(zxid, createTxn(zxid))
@@ -38,7 +39,8 @@ function writeLogs({ dataDirectory }: LoggingServer, ...files: readonly (readonl
 
 /** A leader logs 1:2 alone, and all servers are killed. Each starts a new file with epoch 2, the former leader after a truncation. */
 function gatherTruncatedTail(context: TestContext): HistoryGatherer {
-  const [leader, follower] = [newServer(context, 'server 1'), newServer(context, 'server 2')]
+  const leader = newServer(context, 'server 1')
+  const follower = newServer(context, 'server 2')
   const gatherer = new HistoryGatherer([leader, follower])
   writeLogs(leader, [epoch1 + 1, epoch1 + 2])
   writeLogs(follower, [epoch1 + 1])
@@ -125,7 +127,8 @@ test('an end of an epoch that no log shows is reported, not guessed', (t) => {
 })
 
 test('a server that keeps a stale tail before the next epoch is reported', (t) => {
-  const [stale, correct] = [newServer(t, 'server 1'), newServer(t, 'server 2')]
+  const stale = newServer(t, 'server 1')
+  const correct = newServer(t, 'server 2')
   writeLogs(stale, [epoch1 + 1, epoch1 + 2], [epoch2 + 1])
   writeLogs(correct, [epoch1 + 1], [epoch2 + 1])
   assert.deepEqual(new HistoryGatherer([stale, correct]).finish().problems, [

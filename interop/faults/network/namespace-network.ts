@@ -201,7 +201,9 @@ async function addBridgeAddress(bridge: string): Promise<string> {
 }
 
 async function addHost(names: Names, id: number, address: string): Promise<Host> {
-  const [namespace, veth, device] = [names.namespace(id), names.veth(id), 'eth0']
+  const namespace = names.namespace(id)
+  const veth = names.veth(id)
+  const device = 'eth0'
   await runChecked(['ip', 'netns', 'add', namespace])
   const peer = ['peer', 'name', device, 'netns', namespace]
   await runChecked(['ip', 'link', 'add', veth, 'type', 'veth', ...peer])

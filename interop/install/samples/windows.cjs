@@ -10,7 +10,9 @@ const failure = (code, call) => Object.assign(new Error(`${code}: ${call}`), { c
 
 /** Makes all forms of a file system call fail with EPERM for some arguments. */
 function deny(name, isDenied) {
-  const [blocking, withCallback, promised] = [fs[`${name}Sync`], fs[name], fs.promises[name]]
+  const blocking = fs[`${name}Sync`]
+  const withCallback = fs[name]
+  const promised = fs.promises[name]
   fs[`${name}Sync`] = (...args) => {
     if (isDenied(...args)) throw failure('EPERM', name)
     return blocking(...args)

@@ -20,7 +20,9 @@ interface Stay {
 export function judgeBarriers({ history, workerEntries }: CheckInput): Findings {
   const stays = staysBelow(history, '/barriers/')
   const problems: string[] = []
-  let [entered, left, passed] = [0, 0, 0]
+  let entered = 0
+  let left = 0
+  let passed = 0
   for (const { by, event } of workerEntries) {
     if (event.type === 'entered') {
       entered++

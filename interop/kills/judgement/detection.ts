@@ -20,7 +20,8 @@ export function judgeDetection(input: CheckInput): Findings {
   const problems: string[] = []
   /** The last transaction that its process had seen then, by detector and member. */
   const aliveAt = new Map<string, Zxid>()
-  let [suspicions, losses] = [0, 0]
+  let suspicions = 0
+  let losses = 0
   for (const { by, atUs, event } of input.workerEntries) {
     if (event.type !== 'memberSeen') continue
     const key = `${by} ${event.member}`

@@ -14,7 +14,8 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
   },
 })
-const [runs, firstSeed] = [wholeNumber('runs', values.runs, 1), wholeNumber('seed', values.seed)]
+const runs = wholeNumber('runs', values.runs, 1)
+const firstSeed = wholeNumber('seed', values.seed)
 
 let failedCount = 0
 /** Runs that prove nothing, because an Apache server lost transactions. */

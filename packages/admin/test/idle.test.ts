@@ -14,7 +14,8 @@ const isFileCall = (resource: string): boolean => /^(?:FSReq|CloseReq)/.test(res
 
 /** Runs real servers in virtual time, which does not advance during file calls. @returns the timers that fire per second */
 async function timerRate(t: TestContext, start: () => Promise<AsyncDisposable>): Promise<number> {
-  let [nowMs, count] = [stepMs * Math.ceil(performance.now() / stepMs), 0]
+  let nowMs = stepMs * Math.ceil(performance.now() / stepMs)
+  let count = 0
   t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] })
   t.mock.method(performance, 'now', () => nowMs)
   for (const name of ['setTimeout', 'setInterval'] as const) {

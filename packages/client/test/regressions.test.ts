@@ -61,7 +61,9 @@ it(
     await world.connect(zk)
     const get = zk.get('/a')
     await world.settle()
-    const [length, xid, zxidOutOfRange] = ['7fff0000', '00000001', '7fffffffffffffff']
+    const length = '7fff0000'
+    const xid = '00000001'
+    const zxidOutOfRange = '7fffffffffffffff'
     world.lastLink.receive(Buffer.from(`${length}${xid}${zxidOutOfRange}${'00'.repeat(12)}`, 'hex'))
     await world.advance(100)
     await world.accept()

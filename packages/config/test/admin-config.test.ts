@@ -41,11 +41,9 @@ it('admin values are normalized, or refused with their key', () => {
 })
 
 it('HTTPS prefers the quorum stores, also on a standalone server', () => {
-  const [https, quorum, client] = [
-    'admin.forceHttps=true',
-    'ssl.quorum.keyStore.location=/q.pem',
-    'ssl.keyStore.location=/c.pem',
-  ]
+  const https = 'admin.forceHttps=true'
+  const quorum = 'ssl.quorum.keyStore.location=/q.pem'
+  const client = 'ssl.keyStore.location=/c.pem'
   const storeOf = (...lines: string[]) =>
     resolve(https, ...lines).admin!.https!.tls.keyStore.location
   assert.equal(storeOf(quorum, client), '/q.pem')

@@ -230,7 +230,8 @@ describe('a job that has locks to give back', () => {
 
   it('ends at its deadline when a share of a set is over before it is complete', async () => {
     await using server = await startInMemoryServer()
-    const [zk, other] = [await server.client({ timeout: 30_000 }), await server.client()]
+    const zk = await server.client({ timeout: 30_000 })
+    const other = await server.client()
     await using _ = await new Mutex(other, '/g/locks/b', { layout: 'kazoo' }).acquire()
     const partitioner = setPartitioner(zk, '/g', { items: ['a', 'b'], settleMs: 0 })
     const outcome = outcomeOf(partitioner.next({ deadlineMs: 35_000 }))

@@ -45,7 +45,8 @@ async function openScene(t: TestContext, { isPasswordFixed = false, timeout = 6_
     new AdminPort().startServer({ ...serverConfig(port, settings), log: silence, machine })
   const server = new TestServer({ clients: new TestClients(nodeWorld), machine, start, port: 0 })
   await server.start()
-  const [alarms, network] = [new AlarmWorld(), new LossyWorld()]
+  const alarms = new AlarmWorld()
+  const network = new LossyWorld()
   const warnings: string[] = []
   const warn = ({ message }: Error): void => void warnings.push(message)
   const world = { ...nodeWorld, clock: alarms.clock, transport: network.transport, warn }

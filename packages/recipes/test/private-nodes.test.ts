@@ -59,7 +59,8 @@ describe("the client's default ACL", () => {
 
 describe("a configuration's history", () => {
   it('is open only to the users of its node', async () => {
-    const [ann, bob] = [await login('ann'), await login('bob')]
+    const ann = await login('ann')
+    const bob = await login('bob')
     await ann.create(path, '"zero"', {
       acl: [grant('ann'), grant('bob', Perms.read | Perms.write)],
     })
@@ -107,7 +108,8 @@ describe("a configuration's history", () => {
   })
 
   it('neither stops a writer that was added later, nor shows it the earlier values', async () => {
-    const [ann, bob] = [await login('ann'), await login('bob')]
+    const ann = await login('ann')
+    const bob = await login('bob')
     await ann.create(path, '"zero"', { acl: creatorAcl })
     await write(ann, 'one')
     await ann.setAcl(path, [grant('ann'), grant('bob')])

@@ -24,7 +24,8 @@ for (const [kind, options] of Object.entries(ensembles))
       const settings = { tickTime: 2_000, ...options.settings }
       await using ensemble = await startEnsemble(3, { ...options, settings })
       const login = options.saslUsers === undefined ? {} : { sasl }
-      const [zk, writer] = [await ensemble.client(login), await ensemble.client(login)]
+      const zk = await ensemble.client(login)
+      const writer = await ensemble.client(login)
       const states: string[] = []
       for (const client of [zk, writer])
         client.on('state', ({ state, cause }) => states.push(`${state}: ${String(cause)}`))

@@ -204,8 +204,12 @@ export class Server implements RunningServer {
   }
 
   #newBackups(): BackupSwitch {
-    const [ensemble, driver, partitions] = [this.#ensemble, this.#driver, this.#partitions]
-    const [snapshots, health, log] = [this.#snapshots, this.#health, this.#unlimitedLog]
+    const ensemble = this.#ensemble
+    const driver = this.#driver
+    const partitions = this.#partitions
+    const snapshots = this.#snapshots
+    const health = this.#health
+    const log = this.#unlimitedLog
     const parts = { ensemble, driver, partitions, snapshots, health, log, memory: this.#memory }
     return new BackupSwitch(this.#config, parts)
   }
@@ -250,7 +254,8 @@ export class Server implements RunningServer {
   }
 
   #newInspection(isDiskless: boolean, { peerProof }: ServerOptions): ServerInspection {
-    const [ensemble, passwords] = [this.#ensemble, this.#security.sessionKeys?.passwords()]
+    const ensemble = this.#ensemble
+    const passwords = this.#security.sessionKeys?.passwords()
     return new ServerInspection({
       config: this.#config,
       meters: this.#meters,
@@ -272,9 +277,14 @@ export class Server implements RunningServer {
   }
 
   #newOperations(newAgent: AgentFactory | undefined): ServerOperations {
-    const [ensemble, driver, log] = [this.#ensemble, this.#driver, this.#unlimitedLog]
-    const [partitions, health, backups] = [this.#partitions, this.#health, this.#backups]
-    const [inspection, { tickTimeMs, drainTimeoutMs }] = [this.#inspection, this.#config]
+    const ensemble = this.#ensemble
+    const driver = this.#driver
+    const log = this.#unlimitedLog
+    const partitions = this.#partitions
+    const health = this.#health
+    const backups = this.#backups
+    const inspection = this.#inspection
+    const { tickTimeMs, drainTimeoutMs } = this.#config
     const shedding = new ConnectionShedding(this.#clientPort, {
       timeoutMs: drainTimeoutMs,
       enter: (event) => driver.enter(event),
@@ -401,7 +411,9 @@ export class Server implements RunningServer {
   }
 
   #newDriver(isDiskless: boolean, compose: ReplicaDriverOptions['compose']): ReplicaDriver {
-    const [config, ensemble, timer] = [this.#config, this.#ensemble, this.#diagnosis.tracer?.txns]
+    const config = this.#config
+    const ensemble = this.#ensemble
+    const timer = this.#diagnosis.tracer?.txns
     return new ReplicaDriver({
       ...this.#files.driverOptions({ write: (line) => this.#report(line) }),
       compose,

@@ -89,7 +89,8 @@ describe('ReplicaDriver', () => {
   })
 
   it('runs a timer, but none after it has stopped', async () => {
-    const [stopped, running] = [setUp({}).driver, setUp({}).driver]
+    const stopped = setUp({}).driver
+    const running = setUp({}).driver
     stopped.after(1, () => assert.fail('a stopped driver ran a timer'))
     await stopped.stop()
     await new Promise<void>((resolve) => running.after(2, resolve))

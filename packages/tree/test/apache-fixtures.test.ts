@@ -81,7 +81,8 @@ test('the log of 3.8 leads to its snapshot', () => {
   const { tree: loaded } = load('snapshot.100000002.from-3.8.0', zxid)
   assert.equal(digestOf(loaded.digest), 0x23b746023n, 'the digest that the snapshot says')
   // An ensemble writes its membership into the node that a fresh tree has empty.
-  const [actual, expected] = [picture(loaded), picture(tree)]
+  const actual = picture(loaded)
+  const expected = picture(tree)
   actual.delete('/zookeeper/config')
   expected.delete('/zookeeper/config')
   assert.deepEqual(actual, expected)

@@ -52,7 +52,8 @@ export async function restoreUpload(
   stalledMsMax: number,
 ): Promise<Restored> {
   const directory = versionDirectory(context.config.dataDir)
-  const [upload, staged] = [`${directory}/${uploadName}`, `${directory}/${stagedName}`]
+  const upload = `${directory}/${uploadName}`
+  const staged = `${directory}/${stagedName}`
   const { disk } = context.requireOperations().snapshots
   let scratch: ScratchStore | undefined
   try {

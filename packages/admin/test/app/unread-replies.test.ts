@@ -8,7 +8,9 @@ const log = { write() {} }
 
 it('closes the reader that has waited longest when the bound is exceeded, but never the last', () => {
   const unread = new UnreadReplies(() => 100, log)
-  const [quick, slow, large] = [new Socket(), new Socket(), new Socket()]
+  const quick = new Socket()
+  const slow = new Socket()
+  const large = new Socket()
   const release = unread.hold(quick, 40)
   unread.hold(slow, 40)
   release()

@@ -169,7 +169,8 @@ for (const consensus of ['zab', 'raft'] as const)
   it(`shows an observer of a ${consensus} ensemble`, async (t) => {
     const ensemble = await startEnsemble(2, { admin: true, observers: 1, consensus })
     t.after(() => ensemble.close())
-    const [leader, observer] = [await ensemble.leader(), ensemble.members[2]]
+    const leader = await ensemble.leader()
+    const observer = ensemble.members[2]
     const ask = async (name: string, { adminUrl } = observer) =>
       (await send(`${adminUrl}/commands/${name}`)).json
     assert.deepEqual((await ask('observers', leader))['observers'], [{ sid: 3 }])

@@ -127,7 +127,9 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     const leader = await ensemble.leader()
     const [holder, other] = ensemble.members.filter((each) => each !== leader)
     const open = (timeOut: number) => RawSession.open(holder.port, { timeOut })
-    const [silent, lost, moved] = [await open(800), await open(800), await open(5_000)]
+    const silent = await open(800)
+    const lost = await open(800)
+    const moved = await open(5_000)
     const missed = await open(60_000)
     lost.abandon()
     moved.abandon()

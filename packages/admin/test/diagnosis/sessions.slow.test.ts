@@ -50,7 +50,8 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
   })
 
   it('tells a lost connection from one that the server closed', async () => {
-    const [lost, dropped] = [await open(500), await open(500)]
+    const lost = await open(500)
+    const dropped = await open(500)
     lost.client.abandon()
     dropped.client.send(9_999 as OpCode, noBody, undefined)
     assert.equal((await endedSession(server, lost.id)).end?.cause, 'connection-lost')

@@ -42,7 +42,8 @@ async function start(prefix: string, settings: Settings, tls = false) {
     },
   })
   const place = new URL(server.adminUrl).host
-  const [http, https] = [`http://${place}`, `https://${place}`]
+  const http = `http://${place}`
+  const https = `https://${place}`
   return { server, http, https, lines, [Symbol.asyncDispose]: () => server.close() }
 }
 

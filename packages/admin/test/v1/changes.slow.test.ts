@@ -160,7 +160,8 @@ describe('the change stream', () => {
 
   it('ends with an error, and no gap, when a slow reader falls out of the retained history', async () => {
     await using small = await startAdminServer({ 'quorate.history.maxSizeMb': 1 })
-    const [user, writer] = [new TreeClient(small), await small.client()]
+    const user = new TreeClient(small)
+    const writer = await small.client()
     const path = await writer.create('/busy')
     const { stream, socket, cursor } = await stalledStream(user, path)
     let from = cursor
@@ -184,7 +185,8 @@ describe('the change stream', () => {
       'quorate.memoryBytesMax': budgetBytes,
       'admin.idleTimeout': 600_000,
     })
-    const [user, writer] = [new TreeClient(small), await small.client()]
+    const user = new TreeClient(small)
+    const writer = await small.client()
     // No reader is closed merely because this test is slow.
     using timers = t.mock.timers
     timers.enable({ apis: ['setInterval'] })

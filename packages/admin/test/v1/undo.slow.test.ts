@@ -103,7 +103,8 @@ test("a consumer's batches are one event, and the end of a session is none", asy
 
 test('an undo runs alone, keeps to its delete and outlives its connection', async () => {
   await using server = await startAdminServer()
-  const [zk, other] = [await server.client(), await server.client()]
+  const zk = await server.client()
+  const other = await server.client()
   await fill(zk, '/app', { count: 3_000, value: 'v'.repeat(1_000) })
   await zk.delete('/app', { recursive: true })
   const url = urlOf(server, (await deletesOf(server))[0])

@@ -56,7 +56,8 @@ function timeOf(fields: Readonly<Record<string, string | undefined>>): number | 
   if (half !== undefined && number('hour') > 12) return undefined
   const hour =
     half === undefined ? number('hour') : (number('hour') % 12) + (half === 'pm' ? 12 : 0)
-  const [minute, second] = [number('minute'), number('second')]
+  const minute = number('minute')
+  const second = number('second')
   const dayMs = ((hour * 60 + minute) * 60 + second) * 1_000 + fractionMs(fraction)
   if (minute > 59 || second > 59 || dayMs > 86_400_000) return undefined
   const offsetMs = (number('zoneHour') * 60 + number('zoneMinute')) * 60_000

@@ -41,7 +41,8 @@ export class CertificateDirectory {
   /** Creates the directory and its CA if they do not exist. @throws CertificateError */
   static async open(directory: string): Promise<CertificateDirectory> {
     const path = resolve(directory)
-    const [certFile, keyFile] = [join(path, trustStoreName), join(path, authorityKeyName)]
+    const certFile = join(path, trustStoreName)
+    const keyFile = join(path, authorityKeyName)
     if (hasAuthority(path)) return new CertificateDirectory(path, loadAuthority(certFile, keyFile))
     const created = new CertificateDirectory(path, await DevelopmentCa.create())
     created.write(authorityKeyName, created.#ca.key, 0o600)
@@ -103,7 +104,8 @@ export class CertificateDirectory {
 
 function loadAuthority(certFile: string, keyFile: string): DevelopmentCa {
   try {
-    const [cert, key] = [readFileSync(certFile, 'utf8'), readFileSync(keyFile, 'utf8')]
+    const cert = readFileSync(certFile, 'utf8')
+    const key = readFileSync(keyFile, 'utf8')
     const { validToDate } = new X509Certificate(cert)
     if (validToDate.getTime() < Date.now())
       throw new Error(`It expired on ${validToDate.toISOString().slice(0, 10)}`)

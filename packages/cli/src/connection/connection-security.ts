@@ -22,7 +22,8 @@ export async function loadConnectionSecurity(
   const { saslOf } = await import('./sasl-settings.ts')
   try {
     const sources = new SecuritySources(flags, environment, warn)
-    const [tls, sasl] = [await tlsOf(sources), await saslOf(sources)]
+    const tls = await tlsOf(sources)
+    const sasl = await saslOf(sources)
     const digest = digestOf(sources)
     const saslFile = sources.passwordFilesByFlag.get('sasl-password-file')
     const digestFile = sources.passwordFilesByFlag.get('digest-password-file')

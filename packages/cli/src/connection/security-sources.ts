@@ -62,7 +62,8 @@ export class SecuritySources {
    * Stray characters get a warning here, because a server can only answer that the password is wrong.
    */
   password(flag: keyof typeof variableByPasswordFlag): string | undefined {
-    const [file, variable] = [this.flags[flag], variableByPasswordFlag[flag]]
+    const file = this.flags[flag]
+    const variable = variableByPasswordFlag[flag]
     if (file !== undefined) {
       const first = readPassword(flag, file, this.warn)
       if (isRegularFile(file)) this.passwordFilesByFlag.set(flag, passwordFile(flag, file, first))

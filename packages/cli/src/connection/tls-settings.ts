@@ -96,7 +96,8 @@ function separatePair(
   const { 'tls-cert': certFile, 'tls-key': keyFile } = sources.flags
   if (keyFile === undefined) return undefined
   if (certFile === undefined) throw invalidOptions('--tls-key needs --tls-cert.')
-  const [cert, pem] = [readText('tls-cert', certFile), readText('tls-key', keyFile)]
+  const cert = readText('tls-cert', certFile)
+  const pem = readText('tls-key', keyFile)
   const passphrase = sources.password('tls-password-file') ?? ''
   try {
     const identity = clientIdentityOf({

@@ -104,7 +104,8 @@ async function readRoute(
       timeoutMs,
       signal,
     })
-    const [status, text] = [response.statusCode!, await readText(response, answerLengthMax)]
+    const status = response.statusCode!
+    const text = await readText(response, answerLengthMax)
     // An aborted answer without a Content-Length looks complete.
     signal.throwIfAborted()
     if (text.length > answerLengthMax) return { problem: 'The answer is longer than 8 MiB.' }

@@ -8,11 +8,9 @@ export function tar(textByPath: ReadonlyMap<string, string>, time: Date): Buffer
   const entries = [...textByPath].flatMap(([path, text]) => {
     const content = Buffer.from(text)
     const header = Buffer.alloc(blockBytes)
-    const [mode, owner, seconds] = [
-      octal(0o600, 8),
-      octal(0, 8),
-      Math.floor(time.getTime() / 1_000),
-    ]
+    const mode = octal(0o600, 8)
+    const owner = octal(0, 8)
+    const seconds = Math.floor(time.getTime() / 1_000)
     header.write(posix.basename(path), 0)
     header.write(mode + owner + owner + octal(content.length, 12) + octal(seconds, 12), 100)
     // The checksum counts its own field as spaces. The type 0 is a regular file.

@@ -55,7 +55,8 @@ async function overwrite(
 ): Promise<Stat> {
   const undo = await import('@quorate/data-tools/undo')
   const wanted = undo.versionAfter(entry.stat!, stats.reduce(undo.higherOf))
-  const [data, limits] = [entry.value!, { chroot, requestBytesMax: juteMaxBufferDefault }]
+  const data = entry.value!
+  const limits = { chroot, requestBytesMax: juteMaxBufferDefault }
   if (stats.length > 1 && undo.isAbove(wanted, (version + 1) | 0)) {
     const stat = await undo.setAtVersion(zk, { path, data, version }, wanted, limits)
     if (stat !== undefined) return stat

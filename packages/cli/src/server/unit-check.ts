@@ -17,7 +17,8 @@ export function checkUnit(unit: string): CheckReport {
     throw new UsageError('--check-unit needs root. Run it with sudo, or use --check ZOO.CFG.')
   const { stdout: definition, stderr: warnings } = systemctl('cat', unit)
   const name = `check-${process.pid}-${unit.replace(/\.service$/, '')}.service`
-  const [file, report] = [`/run/systemd/system/${name}`, `/run/${name}.out`]
+  const file = `/run/systemd/system/${name}`
+  const report = `/run/${name}.out`
   const isRunning = Number(systemctl('show --value -p MainPID', unit).stdout) !== 0
   const copy = checkingUnit(definition ?? '', { report, isRunning })
   if (copy === undefined)

@@ -100,7 +100,8 @@ function containerOffset({ znodes }: Tree, path: string): bigint {
   if (node === absent) return 0n
   const content = Buffer.concat([bytes, znodes.dataCopy(node) ?? new Uint8Array()])
   const crc = nativePlatform.crc32(0, content, 0, content.length)
-  const [czxid, ctime] = [znodes.czxid(node), znodes.ctime(node)]
+  const czxid = znodes.czxid(node)
+  const ctime = znodes.ctime(node)
   const times = { czxid, mzxid: czxid, pzxid: czxid, ctime, mtime: ctime }
   const stat = { ...times, version: 0, cversion: 0, aversion: 0, ownerLow: 0 }
   const digest = (ownerHigh: number): number =>

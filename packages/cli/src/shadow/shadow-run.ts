@@ -60,7 +60,8 @@ export class ShadowRun {
           this.#review.loaded(tree)
         },
         applied: (zxid, bytes, start, end) => {
-          const [tree, txn] = [current.deref()!, bytes.subarray(start, end)]
+          const tree = current.deref()!
+          const txn = bytes.subarray(start, end)
           seen.counts.nodes = tree.znodes.count
           digests.applied(tree, zxid, txn)
           this.#sampler.applied(txn)

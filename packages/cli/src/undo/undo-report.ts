@@ -51,11 +51,9 @@ export function planLines(report: UndoReport): readonly string[] {
 }
 
 export function outcomeLines(report: UndoReport, isApplied: boolean): readonly string[] {
-  const [created, changed, deleted] = [
-    counted(report.create.length, 'node'),
-    report.change.length,
-    report.delete.length,
-  ]
+  const created = counted(report.create.length, 'node')
+  const changed = report.change.length
+  const deleted = report.delete.length
   return [
     ...listed(
       'conflict',

@@ -181,7 +181,8 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
 
   test(`${mode}: every restore names what it undoes, and its commands repair that`, async (t) => {
     const root = scratchDirectory('risks')
-    const [backups, file] = [join(root, 'backups'), join(root, 'backup.snap')]
+    const backups = join(root, 'backups')
+    const file = join(root, 'backup.snap')
     const { server, dataDir, stop, command } = await start(
       t,
       `${lines}\nquorate.backup.dir=${backups}\nquorate.backup.interval=6s\nquorate.backup.retainCount=100`,

@@ -220,7 +220,8 @@ it('proposes a grant for a standby that has only held a watch since before the r
 })
 
 it('saves a generated password privately, and never replaces or leaves a wrong file', async () => {
-  const [file, other] = [join(directory, 'saved'), join(directory, 'unused')]
+  const file = join(directory, 'saved')
+  const other = join(directory, 'unused')
   assert.match(await outcome('users add web --save-password', file), /^0 Added the user web/)
   assert.equal(statSync(file).mode & 0o777, 0o600)
   assert.match(await outcome('users rotate web --save-password', file), /OUTPUT_EXISTS/)

@@ -52,7 +52,8 @@ test('only the manifests and the chosen backup are downloaded', async (t) => {
 
 test('a single object needs --logs for a later point', async () => {
   const { newer } = copy()
-  const [file, ...point] = [`${newer}/snapshot.4`, '--to-zxid', '0x6']
+  const file = `${newer}/snapshot.4`
+  const point = ['--to-zxid', '0x6']
   assert.match(await restore(file), /Backup: zxid 0x4.*Dry run/s)
   assert.match(await restore(file, ...point), /require --logs, because s3:/)
   for (const logs of [newer, disk + newer, `${disk}${newer}/version-2/`])

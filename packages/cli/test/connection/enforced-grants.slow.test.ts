@@ -14,7 +14,8 @@ import { runCommand } from '../command-run.ts'
 import { runTool } from '../tool-run.ts'
 
 const directory = scratchDirectory('enforced-grants')
-const [passwordFile, exportFile] = [join(directory, 'password'), join(directory, 'export.json')]
+const passwordFile = join(directory, 'password')
+const exportFile = join(directory, 'export.json')
 writeFileSync(passwordFile, 'pw', { mode: 0o600 })
 const ensemble = await startEnsemble(3, {
   admin: true,

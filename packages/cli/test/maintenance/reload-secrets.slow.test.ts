@@ -15,7 +15,8 @@ import { run } from '../../src/maintenance/reload-command.ts'
 import { runTool } from '../tool-run.ts'
 
 const pathOf = ({ dataDirectory }: ServerProcess) => join(dataDirectory, 'admin-password')
-const [first, second] = ['first-walnut-password', 'second-walnut-password']
+const first = 'first-walnut-password'
+const second = 'second-walnut-password'
 const http = ['admin.enableServer=true', 'admin.serverPort=0']
 const partitioned = [
   'quorate.partitions=/*',
@@ -34,7 +35,8 @@ function section(name: string, options: string): string {
 }
 
 function secrets(jaasText: string) {
-  const [password, jaas] = [fileWith(`${first}\n`), fileWith(jaasText)]
+  const password = fileWith(`${first}\n`)
+  const jaas = fileWith(jaasText)
   const lines = [
     ...http,
     `quorate.adminPasswordFile=${password}`,
@@ -95,10 +97,8 @@ for (const [mode, modeLines] of Object.entries({ plain: [], partitioned })) {
     await using server = await startQuorate({
       configuration: [...lines, ...modeLines, 'audit.enable=true'],
     })
-    const [admin, app] = [
-      await connect(t, server, 'admin', first),
-      await connect(t, server, 'app', 'walnut'),
-    ]
+    const admin = await connect(t, server, 'admin', first)
+    const app = await connect(t, server, 'app', 'walnut')
     const acl = [{ perms: 31, id: { scheme: 'sasl', id: 'app' } }]
     await admin.zk.create('/private', '', { acl })
     assert.deepEqual(await statuses(server, '/v1/node?path=/private'), [200, 403])

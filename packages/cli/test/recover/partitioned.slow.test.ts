@@ -92,17 +92,16 @@ describe('quorate recover on a partitioned ensemble', () => {
     await using ensemble = await Ensemble.start({ voters, configuration }, [1, 2, 3])
     const [one, two, three] = ensemble.members
     await settled(one.port, 3)
-    const [hit, other] = ['/t/a', '/t/b']
+    const hit = '/t/a'
+    const other = '/t/b'
     await create(one.port, '/t', hit, other)
     await settled(one.port, 3)
     for (const [i, unit] of [hit, other].entries()) {
       const moved = await runTool(partitions, ['move', unit, `${i + 1}`, `--server=${one.address}`])
       assert.equal(moved.code, 0, moved.notices.join('\n'))
     }
-    const [closed, open] = [
-      await RawSession.open(one.port),
-      await RawSession.open(one.port, { timeOut: 300_000 }),
-    ]
+    const closed = await RawSession.open(one.port)
+    const open = await RawSession.open(one.port, { timeOut: 300_000 })
     await closed.create(`${hit}/closed`, '', 1)
     await open.create(`${hit}/open`, '', 1)
     await create(one.port, `${hit}/kept`)

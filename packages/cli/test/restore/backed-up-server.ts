@@ -199,7 +199,8 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
 
   /** @returns a function that puts the present files back in place, as the rollback of a virtual machine does */
   saveDisk(): () => void {
-    const [copy, state] = [this.copyData(), this.state]
+    const copy = this.copyData()
+    const state = this.state
     return () => {
       for (const parent of [this.dataDir, join(this.dataDir, 'version-2')])
         for (const name of fs.readdirSync(parent))

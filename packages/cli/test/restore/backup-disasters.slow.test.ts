@@ -91,7 +91,8 @@ class Disasters {
 
   async runCopy(choice: number): Promise<void> {
     const server = this.#server
-    const [{ dataDir, state }, history] = [server, this.#history]
+    const { dataDir, state } = server
+    const history = this.#history
     await server.setMounted(true)
     await this.#replaceData(choice, () => void (server.dataDir = server.copyData()))
     await this.backUp()

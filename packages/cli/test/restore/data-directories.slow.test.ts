@@ -89,7 +89,8 @@ describe('data directories as arguments', { concurrency: true, timeout: 120_000 
     const running = await startAll()
     await through(servers.address(0), (zk) => zk.create('/kept', 'value'))
     await stop(running)
-    const [survivor, copy] = [servers.dataDir(0), join(servers.directory, 'copy')]
+    const survivor = servers.dataDir(0)
+    const copy = join(servers.directory, 'copy')
     cpSync(survivor, copy, { recursive: true })
 
     await succeeds(convert, ['--storage', 'rocksdb', '--yes', survivor])

@@ -114,7 +114,8 @@ test('a destroyed --join ensemble is restored to a chosen second', options, asyn
 })
 
 test('no member takes over on an empty mount point', options, async () => {
-  const [directory, away] = [join(scratch, 'mount'), join(scratch, 'unmounted')]
+  const directory = join(scratch, 'mount')
+  const away = join(scratch, 'unmounted')
   const configuration = [`quorate.backup.dir=${directory}`, ...schedule, ...admin]
   await using ensemble = await Ensemble.create({ voters: ['quorate', 'quorate'], configuration })
   const { members } = ensemble
@@ -140,7 +141,8 @@ test('a member whose own directory is far behind keeps the history', options, as
   const voters = ['quorate', 'quorate', 'quorate'] as const
   await using ensemble = await Ensemble.create({ voters, configuration: purging })
   const [first, second, third] = ensemble.members
-  const [stale, recent] = [join(scratch, 'stale'), join(scratch, 'recent')]
+  const stale = join(scratch, 'stale')
+  const recent = join(scratch, 'recent')
   first.configure('quorate.backup.dir', stale)
   second.configure('quorate.backup.dir', recent)
   for (const member of [first, second]) member.configure('quorate.backup.interval', '6s')
@@ -185,7 +187,8 @@ test('one member archives the groups that it does not host', options, async (t) 
   t.after(() => ensemble.dispose())
   const { members, connectString } = ensemble
   // Each member has its own directory, and that of the first one cannot be used.
-  const [broken, directory] = [join(scratch, 'broken'), join(scratch, 'local')]
+  const broken = join(scratch, 'broken')
+  const directory = join(scratch, 'local')
   writeFileSync(broken, '')
   members[0].configure('quorate.backup.dir', broken)
   members[1].configure('quorate.backup.dir', directory)

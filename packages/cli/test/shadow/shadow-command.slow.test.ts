@@ -42,11 +42,13 @@ test("the report lists what the data and a member's files need before a migratio
   await zk.create('/private', 'hunter2', {
     acl: [{ perms: 31, id: { scheme: 'sasl', id: 'hunter2' } }],
   })
-  const [directory, member] = [scratchDirectory('shadow'), scratchDirectory('member')]
+  const directory = scratchDirectory('shadow')
+  const member = scratchDirectory('member')
   const args = ['--server', ensemble.connectString, '--data-dir', directory, '--for', '4s']
   assert.match((await runTool(run, args)).output, /Before you migrate\n.*SETTINGS_UNCHECKED/)
 
-  const [copy, files] = [join(directory, 'copy/version-2'), join(member, 'version-2')]
+  const copy = join(directory, 'copy/version-2')
+  const files = join(member, 'version-2')
   const snapshot = readdirSync(copy).find((name) => name.startsWith('snapshot.'))!
   mkdirSync(files)
   for (const zxid of [1, 2, 3, 4])

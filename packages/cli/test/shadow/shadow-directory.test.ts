@@ -34,7 +34,8 @@ test('a directory is private, has one shadow at a time, and starts empty in each
 
 function usedDirectory(marker: string) {
   const directory = scratchDirectory('shadow')
-  const [file, copy] = [join(directory, 'quorate.shadow'), copyDirectoryOf(directory)]
+  const file = join(directory, 'quorate.shadow')
+  const copy = copyDirectoryOf(directory)
   writeFileSync(file, marker)
   mkdirSync(join(copy, 'version-2'), { recursive: true })
   return { directory, state: () => [readFileSync(file, 'utf8'), readdirSync(copy)] }

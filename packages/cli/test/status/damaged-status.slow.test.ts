@@ -13,7 +13,9 @@ test('all reports name a damaged server that the ensemble waits for', async (t) 
   const settings =
     'admin.serverAddress=127.0.0.1\nadmin.serverPort=0\nquorate.admin.requestsPerSecond=0'
   const { ensemble } = await startEnsemble(t, settings)
-  const [good, damaged, absent] = [1, 2, 3]
+  const good = 1
+  const damaged = 2
+  const absent = 3
   const statusOf = async (...ids: readonly number[]): Promise<string> =>
     (await runTool(status, [ids.map((id) => `127.0.0.1:${ensemble.port(id)}`).join()])).output
   const get = async (id: number, path: string): Promise<Answer> => {

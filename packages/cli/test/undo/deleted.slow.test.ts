@@ -258,7 +258,8 @@ test('a container that the servers deleted comes back with its children', async 
 
 for (const mode of ['deleted', 'to-time'])
   test(`--${mode} gives a re-created parent its ACL before its children, even if it is interrupted`, async (t) => {
-    const [root, acl] = [`/${mode}`, local(Perms.all & ~Perms.create)]
+    const root = `/${mode}`
+    const acl = local(Perms.all & ~Perms.create)
     await plant(root, `${root}/private`)
     await zk.setAcl(root, acl)
     const words = [root, `--${mode}`, ...(mode === 'deleted' ? [] : [await mark()])]
@@ -321,7 +322,8 @@ for (const [name, story, half] of stories)
       for (const it of story.split(/[ ,]/).filter((step) => !/[|~]|other/.test(step)))
         await client.createIfAbsent(pathOf(it), '', { createParents: true })
       const whole = await stateOf(client, pathOf(half ?? '.'))
-      let [point, state] = ['', whole]
+      let point = ''
+      let state = whole
       for (const step of story.split(' ')) {
         nowMs += step.startsWith('~') ? 1_000 * Number(step.slice(1)) : 10
         if (step === 'other') client = await own.client()
@@ -386,7 +388,8 @@ test('history offers the undo, also for a node that exists again', async () => {
 
 for (const container of [false, true])
   test(`history pins a delete without ADMIN${container ? ', also if the servers ended it' : ''}`, async () => {
-    const [root, acl] = [`/pin-${container}`, local(Perms.all & ~Perms.admin)]
+    const root = `/pin-${container}`
+    const acl = local(Perms.all & ~Perms.admin)
     await zk.create(root, '', { acl, container })
     const child = await zk.create(`${root}/a`, '', { acl })
     await remove(container ? child : root)
@@ -421,7 +424,8 @@ test('a zxid, or a time by either clock, finds the state before a clock was set 
   await using own = await startServer()
   const client = await own.client()
   const { stat } = await client.createWithStat('/k', 'value')
-  const [before, now] = [await mark(), Date.now]
+  const before = await mark()
+  const now = Date.now
   t.mock.method(Date, 'now', () => now() - 3_600_000)
   for (const point of [
     ['--to-time', await mark()],
@@ -503,7 +507,8 @@ test('another member supplies the values that the connected one lacks', async (t
 })
 
 test('a server of an earlier release serves only --to-time', async (t) => {
-  const [state, time] = [await plant('/v', '/v/a'), await mark()]
+  const state = await plant('/v', '/v/a')
+  const time = await mark()
   await remove('/v')
   t.mock.method(
     HistoryPages.prototype,

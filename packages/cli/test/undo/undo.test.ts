@@ -74,7 +74,8 @@ test('a deleted subtree is previewed, put back, and deleted again by the printed
   await zk.create('/a/box\u202E/ttl', 'x', { ttl: 86_400_000 })
   await zk.setAcl('/a/queue', [world(Perms.read)])
   await zk.set('/a', 'x'.repeat(1_048_575 - 22))
-  const [state, time] = [await stateOf(zk, '/a'), await mark()]
+  const state = await stateOf(zk, '/a')
+  const time = await mark()
   await zk.create('/a/queue/n-', '', { sequential: true })
   await zk.delete('/a', { recursive: true })
   const { output } = await undo('/a', time)
@@ -214,7 +215,8 @@ test('a value that is written just before its ACL is widened gets the narrow ACL
 
 test('neither value is ever readable under the ACL of the other, also after an interruption', async (t) => {
   await zk.create('/s', 'old', { acl: [of('app'), of('old')] })
-  const [state, time] = [await stateOf(zk, '/s'), await mark()]
+  const state = await stateOf(zk, '/s')
+  const time = await mark()
   await zk.delete('/s')
   await zk.create('/s', 'new', { acl: [of('app'), of('new')] })
   const { mock } = t.mock.method(ZooKeeper.prototype, 'setAcl')

@@ -78,7 +78,8 @@ test('any version comes back with its create, also after an undo of the undo', a
 })
 
 test('long values keep their versions, under any ACL and over an empty parent', async () => {
-  const [half, full] = ['x'.repeat(600_000), 'x'.repeat(1_048_575 - 27)]
+  const half = 'x'.repeat(600_000)
+  const full = 'x'.repeat(1_048_575 - 27)
   await plant('/l', 7, full)
   await plant('/l/half', 8, half)
   await plant('/l/full', 9, full)
@@ -149,7 +150,8 @@ test('without ADMIN on an existing node, its value comes back with a warning', a
 })
 
 test('history --restore gives the last value its version, and an older value an unused one', async () => {
-  const [first, last] = [await plant('/h', 40), await zk.set('/h', 'new')]
+  const first = await plant('/h', 40)
+  const last = await zk.set('/h', 'new')
   for (const [{ mzxid }, ...expected] of [
     [last, 'new', 41],
     [last, 'new', 41],

@@ -44,7 +44,8 @@ function serverOf(line: string): EnsembleServer | undefined {
   const parts = peers.split('|').map((address) => splitHostAndPorts(address) ?? [])
   const role = parts.some((address) => address[3] === 'observer') ? 'observer' : 'participant'
   const addresses = parts.flatMap(([host, quorum = '', election = '']) => {
-    const [quorumPort, electionPort] = [parsePort(quorum), parsePort(election)]
+    const quorumPort = parsePort(quorum)
+    const electionPort = parsePort(election)
     if (host === undefined || quorumPort === undefined || electionPort === undefined) return []
     return [{ host, quorumPort, electionPort }]
   })

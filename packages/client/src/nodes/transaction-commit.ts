@@ -60,7 +60,8 @@ async function commitInAttempts(
       continue
     }
     const index = results.findIndex(hasFailed)
-    const [step, result] = [steps[index], results[index]]
+    const step = steps[index]
+    const result = results[index]
     if (step?.conditional !== 'createIfAbsent' || result?.type !== -1) return results
     if (result.err === ErrorCode.NoNode && existing.delete(step)) vanishings++
     else if (result.err === ErrorCode.NodeExists && vanishings < vanishingsMax) existing.add(step)

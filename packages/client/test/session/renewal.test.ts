@@ -137,10 +137,12 @@ describe('an expired session', () => {
 describe('a client that renews its session', () => {
   it('asks in the new one what was being read, and writes nothing again', async () => {
     await start({ onExpired: 'renew' })
-    const [asked, sent] = [settled(zk.get('/a')), settled(zk.set('/b', 'x'))]
+    const asked = settled(zk.get('/a'))
+    const sent = settled(zk.set('/b', 'x'))
     await world.settle()
     world.lastLink.break()
-    const [waiting, unsent] = [settled(zk.exists('/c')), settled(zk.set('/d', 'x'))]
+    const waiting = settled(zk.exists('/c'))
+    const unsent = settled(zk.set('/d', 'x'))
     await world.advance(100)
     await world.accept({ id: 0n, timeOut: 0 })
     assert.deepEqual([sent.error?.applied, unsent.error?.code], ['unknown', 'SessionExpired'])

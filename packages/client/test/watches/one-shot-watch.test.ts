@@ -105,7 +105,8 @@ describe('a value with a promise of its change', () => {
   })
 
   it('is rejected when the session ends, without a word if nobody waits', async () => {
-    const [waiting] = [await served(zk.getAndWatch('/a')), await served(zk.getAndWatch('/b'))]
+    const waiting = await served(zk.getAndWatch('/a'))
+    await served(zk.getAndWatch('/b'))
     const closed = zk.close()
     await serve(world, { [OpCode.closeSession]: () => ({ body: statBody }) })
     await closed

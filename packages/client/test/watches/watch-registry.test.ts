@@ -18,7 +18,8 @@ function registryOf(
 
 describe('an event', () => {
   it('takes one-shot watches of its kind away and leaves the others', () => {
-    const [data, child] = [listener(), listener()]
+    const data = listener()
+    const child = listener()
     const registry = registryOf(['data', '/a', data], ['child', '/a', child])
     assert.deepEqual(registry.fire(EventType.nodeDataChanged, '/a'), new Set([data]))
     assert.equal(registry.fire(EventType.nodeDataChanged, '/a').size, 0)
@@ -38,7 +39,10 @@ describe('an event', () => {
   })
 
   it('reaches recursive watches on every node above, the root included', () => {
-    const [root, a, ab, other] = [listener(), listener(), listener(), listener()]
+    const root = listener()
+    const a = listener()
+    const ab = listener()
+    const other = listener()
     const registry = registryOf(
       ['persistentRecursive', '/', root],
       ['persistentRecursive', '/a', a],
@@ -51,7 +55,8 @@ describe('an event', () => {
   })
 
   it('of the children is not for recursive watches, though old servers send it', () => {
-    const [recursive, exact] = [listener(), listener()]
+    const recursive = listener()
+    const exact = listener()
     const registry = registryOf(
       ['persistentRecursive', '/a', recursive],
       ['persistent', '/a', exact],
@@ -76,7 +81,8 @@ describe('removal', () => {
   })
 
   it('of a listener says when it was the last', () => {
-    const [one, two] = [listener(), listener()]
+    const one = listener()
+    const two = listener()
     const registry = registryOf(['persistent', '/a', one], ['persistent', '/a', two])
     assert.equal(registry.removeListener('persistent', '/a', one), false)
     assert.equal(registry.removeListener('persistent', '/a', one), false)

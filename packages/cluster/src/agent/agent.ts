@@ -46,7 +46,8 @@ export class Agent {
     this.#ports = ports
     this.#intervalMs = options.intervalMs ?? defaultIntervalMs
     this.#local = new LocalRegistry(ports)
-    const [session, log] = [new AgentSession(ports), new AgentLog(ports)]
+    const session = new AgentSession(ports)
+    const log = new AgentLog(ports)
     this.#parts = { options, ports, session, log, transfers: { count: 0 } }
   }
 
@@ -87,7 +88,8 @@ export class Agent {
 
   /** Whether this server is an observer, and the ensemble lacks a voter that it could become. */
   get isPromotionDue(): boolean {
-    const [membership, registry] = [this.#ports.membership(), this.registry()]
+    const membership = this.#ports.membership()
+    const registry = this.registry()
     if (!this.#options.policy.enabled || membership === undefined || registry === undefined)
       return false
     return isPromotionDue(membership, registry, this.#options.serverId)

@@ -49,7 +49,8 @@ export class Pilot {
   /** The ensemble as it is now, or undefined if the term has ended. */
   view(registry: RegistryState | undefined): ClusterView | undefined {
     const { ports, transfers } = this.#parts
-    const [report, membership] = [ports.leader(), ports.membership()]
+    const report = ports.leader()
+    const membership = ports.membership()
     if (report?.epoch !== this.epoch || membership === undefined) return undefined
     const canTransfer = ports.transferLeadership !== undefined && transfers.count < transfersMax
     const nowMs = ports.clock.nowMs()

@@ -175,7 +175,8 @@ function* spreadOverZones({ view, policy, voters, spares }: Situation): Iterable
   const spare = leastCrowded(zoned, voters)
   const crowded = mostCrowded(voters, voters)
   if (spare === undefined || crowded === undefined) return
-  const [few, many] = [neighbours(spare, voters), neighbours(crowded, voters) + 1]
+  const few = neighbours(spare, voters)
+  const many = neighbours(crowded, voters) + 1
   if (few + 1 >= many) return
   const reason = `Zone ${crowded.zone} has ${many} voters, and zone ${spare.zone} has ${few}.`
   yield change(view, 'promote', spare, reason)

@@ -55,7 +55,8 @@ export function objectionTo(view: ClusterView, change: Change): string | undefin
     return 'it hosts partition groups, whose replicas the balancer has to move first'
   }
   const after = viewAfter(view, change)
-  const [voters, votersAfter] = [votersOf(view), votersOf(after)]
+  const voters = votersOf(view)
+  const votersAfter = votersOf(after)
   if (change.action === 'demote' && votersAfter.length < view.votersMin) {
     return `the ensemble needs at least ${view.votersMin === 1 ? 'one voter' : `${view.votersMin} voters`}`
   }

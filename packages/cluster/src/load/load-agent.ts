@@ -139,7 +139,8 @@ export class LoadAgent {
   }
 
   #measure(): LoadReport {
-    const [before, after] = [this.#counters, this.#ports.counters()]
+    const before = this.#counters
+    const after = this.#ports.counters()
     this.#counters = after
     const sample = before === undefined ? 0 : readUtilizationBetween(before, after)
     this.#readUtilization += (sample - this.#readUtilization) * smoothing

@@ -17,7 +17,8 @@ function rebalance(seed: number, perServer: number, addedCount: number, knownCou
   const table = new Map<number, LoadReport>()
   const servers = [0, 1, 2].map((id) => newServer(id, perServer))
   for (const { id } of servers) table.set(id, report(perServer))
-  let [closedCount, lastRound] = [0, 0]
+  let closedCount = 0
+  let lastRound = 0
   for (let round = 0; round < 300; round++) {
     if (round === 5) for (let i = 0; i < addedCount; i++) servers.push(newServer(3 + i, 0))
     for (const server of servers) {
@@ -40,7 +41,8 @@ function rebalance(seed: number, perServer: number, addedCount: number, knownCou
 describe('rebalancing', () => {
   it('gives new servers their share gradually, and then stops', () => {
     for (let seed = 0; seed < 60; seed++) {
-      const [perServer, addedCount] = [[50, 400, 3_000][seed % 3], 1 + (seed % 4)]
+      const perServer = [50, 400, 3_000][seed % 3]
+      const addedCount = 1 + (seed % 4)
       const { counts, closedCount, lastRound } = rebalance(
         seed,
         perServer,

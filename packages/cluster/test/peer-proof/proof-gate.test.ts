@@ -105,8 +105,10 @@ function shake(near: End, far: End, chunkSize?: number): readonly [string, strin
 test('members link in one round trip without sending the key, however the bytes are split', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 300 }), (chunkSize) => {
-      const [first, second] = [server(1), server(2)]
-      const [near, far] = [first.dial(), second.accept()]
+      const first = server(1)
+      const second = server(2)
+      const near = first.dial()
+      const far = second.accept()
       assert.doesNotMatch(shake(near, far, chunkSize).join(), /sesame/)
       assert.deepEqual(
         [near.admitted, far.admitted, first.timers.size, second.timers.size],
@@ -134,7 +136,8 @@ for (const [difference, far, reason] of [
   })
 
 test('replayed and reflected lines admit nobody', () => {
-  const [first, second] = [server(1), server(2)]
+  const first = server(1)
+  const second = server(2)
   const [call, challenge, response] = shake(first.dial(), second.accept())
   const ends = [second.accept(), second.accept(), first.dial(), first.dial()] as const
   ends[0].feed(call + response)
@@ -166,10 +169,12 @@ test('malformed and endless lines close the link', () => {
 })
 
 test('an earlier release has links only while the proof is optional', () => {
-  const [lenient, strict] = [server(1, optional), server(1)]
+  const lenient = server(1, optional)
+  const strict = server(1)
   for (const each of [lenient, strict]) each.dial().listener.closed('reset')
   assert.deepEqual([strict.connects.length, strict.failures.length], [0, 1])
-  const [near, far] = [lenient.connected(), lenient.accept()]
+  const near = lenient.connected()
+  const far = lenient.accept()
   far.feed('?quorate/1 {}\n', 1)
   assert.deepEqual([near.feed(), near.admitted, far.admitted], ['', '', '?quorate/1 {}\n'])
   lenient.gate.closeWeakLinks()
@@ -185,7 +190,8 @@ test('a previous key links members, but only the newest or a certificate counts 
     [changed, changed, 1],
     [certified, { ...certified, key: undefined }, 1],
   ] as const) {
-    const [first, second] = [server(1, a), server(2, b)]
+    const first = server(1, a)
+    const second = server(2, b)
     const far = second.accept()
     shake(first.dial(), far)
     assert.deepEqual(

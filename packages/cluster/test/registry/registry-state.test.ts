@@ -23,7 +23,8 @@ import {
 
 const fixture = readFileSync(new URL('registry-format-1.json', import.meta.url), 'utf8')
 const stored = parseRegistry(fixture)
-const [leavingUuid, joiningUuid] = [stored.members[1].uuid!, stored.members[2].uuid!]
+const leavingUuid = stored.members[1].uuid!
+const joiningUuid = stored.members[2].uuid!
 const retiredUuid = stored.retired[0].uuid!
 
 function reserve(state: RegistryState, applicant: Applicant, use: Partial<IdUse> = {}) {

@@ -127,7 +127,8 @@ function changedMembers(
     (started!.isKept && read?.version && read.version !== running.version)
   )
     return []
-  const [before, after] = [linesOf(running.text), linesOf(read?.text ?? '')]
+  const before = linesOf(running.text)
+  const after = linesOf(read?.text ?? '')
   return [...new Set([...before.keys(), ...after.keys()])]
     .map((key) => ({ key, from: before.get(key) ?? null, to: after.get(key) ?? null }))
     .filter(({ from, to }) => from !== to)

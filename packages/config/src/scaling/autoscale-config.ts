@@ -12,7 +12,8 @@ const observersMax = 200
 export function parseObserverRange(text: string, limit: number): ObserverRange | undefined {
   const match = /^(\d+)\.\.(\d+)$/.exec(text)
   if (match === null) return undefined
-  const [minObservers, maxObservers] = [Number(match[1]), Number(match[2])]
+  const minObservers = Number(match[1])
+  const maxObservers = Number(match[2])
   const isValid = minObservers <= maxObservers && maxObservers <= limit
   return isValid ? { minObservers, maxObservers } : undefined
 }

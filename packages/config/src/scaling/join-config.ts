@@ -101,7 +101,8 @@ function storedMemberOf(
   readFile: ReadFile,
 ): { readonly serverId: number; readonly membership: Membership } | undefined {
   const myIdPath = join(dataDir, 'myid')
-  const [text, myId] = [readFile(path), readFile(myIdPath)]
+  const text = readFile(path)
+  const myId = readFile(myIdPath)
   if (text === undefined || myId === undefined) return undefined
   const membership = parseNextFile({ path, text, isMultiAddressEnabled: true })
   return { serverId: parseMyId(myIdPath, myId), membership }

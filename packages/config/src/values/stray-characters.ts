@@ -23,7 +23,8 @@ export function strayCharacterIn(text: string): string | undefined {
 export function describeStrayCharacters(subject: string, secret: string): string | undefined {
   if (secret === '') return `${subject} is empty.`
   const stray = strayCharacterIn(secret)
-  const [first, last] = [blankNames[secret[0]!], blankNames[secret.at(-1)!]]
+  const first = blankNames[secret[0]!]
+  const last = blankNames[secret.at(-1)!]
   const findings = [
     first && `starts with ${first}`,
     last && `ends with ${last}`,

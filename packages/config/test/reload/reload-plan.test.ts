@@ -88,7 +88,8 @@ it('refuses a malformed value, unless the server has started with it', () => {
 })
 
 it('does not return a key to its default because it is now misspelt', () => {
-  const [kept, misspelt] = ['autopurge.snapRetainCount=50', 'autopurge.snapRetainCont=60']
+  const kept = 'autopurge.snapRetainCount=50'
+  const misspelt = 'autopurge.snapRetainCont=60'
   assert.throws(() => plan(kept, misspelt), /snapRetainCount is no longer set.*snapRetainCont/)
   assert.equal(plan(kept, `${kept}\n${misspelt}`).warnings.length, 1)
   assert.equal(plan(`${kept}\n${misspelt}`, misspelt).applied.length, 1)

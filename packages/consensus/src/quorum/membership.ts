@@ -29,7 +29,8 @@ export function isFollower({ memberById }: Membership, serverId: number): boolea
 export function staysLeader(leaderId: number, before: Membership, after: Membership): boolean {
   const member = after.memberById.get(leaderId)
   if (member?.isVoter !== true) return false
-  const [a, b] = [before.memberById.get(leaderId)?.quorumAddresses[0], member.quorumAddresses[0]]
+  const a = before.memberById.get(leaderId)?.quorumAddresses[0]
+  const b = member.quorumAddresses[0]
   return a === undefined || (a.host === b?.host && a.port === b.port)
 }
 

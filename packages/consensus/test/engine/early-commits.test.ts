@@ -40,7 +40,8 @@ function start(consensus: ConsensusName, { roundTripMs = 100, voters = [1, 2, 3]
   const leader = world.leader!
   const [follower, other] = world.servers.filter(({ term }) => term?.role === 'following')
   const roundTripsOf = (server = follower) => {
-    const [startMs, count] = [world.nowMs, server.delivered.length]
+    const startMs = world.nowMs
+    const count = server.delivered.length
     ;(server.term as LearnerTerm).forward(request)
     world.runUntil(() => server.delivered.length > count)
     const roundTrips = (world.nowMs - startMs) / link.roundTripMs

@@ -10,7 +10,8 @@ const options = { reconfigEnabled: true, standaloneEnabled: false }
 /** Servers 1 to `voterCount` vote, and the others up to `size` observe. All of them serve. */
 function ensembleOf(engine: ConsensusName, voterCount: number, size: number): Ensemble {
   const ids = Array.from({ length: size }, (_, i) => i + 1)
-  const [voters, observers] = [ids.slice(0, voterCount), ids.slice(voterCount)]
+  const voters = ids.slice(0, voterCount)
+  const observers = ids.slice(voterCount)
   const ensemble = new Ensemble(engine, { ...options, voters, observers })
   ensemble.serve().write()
   ensemble.world.run(100)

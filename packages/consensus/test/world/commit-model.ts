@@ -39,7 +39,8 @@ export function runModel(options: ModelOptions, hasDelay = true) {
   const plan = { ...defaults, ...options }
   const { fsyncMs, hopMs } = plan
   const time = new VirtualTime()
-  const [random, diskRandom] = [new Prng(`${plan.seed}`), new Prng(`disk ${plan.seed}`)]
+  const random = new Prng(`${plan.seed}`)
+  const diskRandom = new Prng(`disk ${plan.seed}`)
   const exponential = (mean: number) => -mean * Math.log(1 - random.next())
   const latencies: number[] = []
   const replies: (() => void)[] = []

@@ -115,7 +115,8 @@ export class RandomRun {
   }
 
   #act(): void {
-    const [a, b] = [this.#prng.pick(this.#servers), this.#prng.pick(this.#servers)]
+    const a = this.#prng.pick(this.#servers)
+    const b = this.#prng.pick(this.#servers)
     const chance = this.#prng.chance(this.#faultShare) ? this.#prng.next() : 1
     if (chance < 0.08 && a.isUp) a.crash()
     else if (chance < 0.2 && !a.isUp) a.start()

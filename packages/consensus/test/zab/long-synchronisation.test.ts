@@ -7,7 +7,8 @@ import { acceptEpoch, follow, introduce, RoleFixture, type ScriptedPeer } from '
 import { diskAt11, inEpoch1, textTransaction, txnOf, z11, z12, z20 } from '../world/transactions.ts'
 
 /** Of initLimit and syncLimit. */
-const [initMs, syncMs] = [2_000, 1_000]
+const initMs = 2_000
+const syncMs = 1_000
 
 function pingsOf(peer: ScriptedPeer): readonly string[] {
   return peer.packets.filter((packet) => packet.startsWith('PING'))
@@ -97,7 +98,8 @@ describe('a leader', () => {
   test('pings synchronised learners while others catch up, and expects no answers', () => {
     const fixture = leading([1, 2, 3, 4, 5])
     const leader = fixture.lead()
-    const [first, second] = [fixture.connect(leader), fixture.connect(leader)]
+    const first = fixture.connect(leader)
+    const second = fixture.connect(leader)
     introduce(fixture, first, { id: 2, ...level })
     introduce(fixture, second, { id: 3, ...behind })
     fixture.completeAll()

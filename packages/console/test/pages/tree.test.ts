@@ -84,7 +84,9 @@ function all(scheme: string, id: string): AclEntry[] {
 test('a lockout is predicted unless an entry is known to match the user', () => {
   const ip = { scheme: 'ip', id: '10.1.2.3' }
   const alice = [ip, { scheme: 'digest', id: 'alice' }]
-  const [open, own, both] = [all('world', 'anyone'), all('digest', 'alice:one'), ['read', 'admin']]
+  const open = all('world', 'anyone')
+  const own = all('digest', 'alice:one')
+  const both = ['read', 'admin']
   assert.deepEqual(permissionsAtRisk(all('ip', '10.0.0.0/8'), open, [ip]), [])
   assert.deepEqual(permissionsAtRisk(all('ip', '10.0.0.0/16'), open, [ip]), both)
   assert.deepEqual(permissionsAtRisk(all('auth', ''), open, alice), [])

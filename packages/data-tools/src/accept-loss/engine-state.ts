@@ -62,7 +62,8 @@ export function engineChanges(
   }
   const found = readDurableMark(disk, files.directory)
   const state = unlessDamaged(() => parseHardState(textOf(hardStateFileName)))
-  const [current, accepted] = [epochIn('currentEpoch'), epochIn('acceptedEpoch')]
+  const current = epochIn('currentEpoch')
+  const accepted = epochIn('acceptedEpoch')
   const named = [
     state?.engine,
     unlessDamaged(() => readEngineMarker(disk, replica.dataDir)),

@@ -133,7 +133,8 @@ export class ReplicaLoss implements Change {
 
   /** The engine's files go first, while the old history still shows its epochs. */
   install(): void {
-    const [disk, files] = [this.#disk, this.#files]
+    const disk = this.#disk
+    const files = this.#files
     for (const [name, text] of this.engineFiles) {
       const from = `${files.directory}/${name}`
       const to = `${files.directory}/${damagedName(this.number, name)}`

@@ -92,7 +92,8 @@ export function surveyTransactions(
   places: Directories,
   trace: HistoryTrace = new MembershipTrace(),
 ): TransactionSurvey {
-  const [data, log] = [versionDirectory(places.dataDir), versionDirectory(places.dataLogDir)]
+  const data = versionDirectory(places.dataDir)
+  const log = versionDirectory(places.dataLogDir)
   const ports = { disk, platform: nativePlatform, decompressor: nativeDecompressor }
   const notices: string[] = []
   let held = ZxidRanges.upTo(0)

@@ -22,7 +22,8 @@ export function* archivedTxns(
   { path, manifest }: StoredBackup,
   group: number,
 ): Generator<ArchivedTxn> {
-  const [start = 0, end = 0] = [manifest.starts[group], manifest.ends[group]]
+  const start = manifest.starts[group] ?? 0
+  const end = manifest.ends[group] ?? 0
   try {
     for (const { zxid, bytes } of logAfter(toolDisk, archivedLogDirectory(path, group), start)) {
       if (zxid > end) return

@@ -103,7 +103,8 @@ export class RestoredServer {
   }
 
   #stage(state: BackupState): void {
-    const [disk, { directory }] = [this.#disk, this.#files]
+    const disk = this.#disk
+    const { directory } = this.#files
     const { dataDir, dataLogDir, member } = this.target
     disk.makeDirectory(directory)
     disk.makeDirectory(versionDirectory(dataLogDir))
@@ -127,7 +128,8 @@ export class RestoredServer {
   }
 
   #install(zxid: Zxid): void {
-    const [files, epoch] = [this.#files, epochOf(zxid)]
+    const files = this.#files
+    const epoch = epochOf(zxid)
     const { directory } = files
     if (this.isStaged(zxid)) {
       files.moveHistoryAside(epoch)
@@ -160,7 +162,8 @@ export class RestoredServer {
   /** The restored state is unpartitioned. A server with `quorate.partitions` partitions it again, into new groups. */
   #movePartitionsAside(epoch: number): void {
     for (const root of new Set([this.target.dataDir, this.target.dataLogDir])) {
-      const [from, groups] = [versionDirectory(root), groupsDirectory(root)]
+      const from = versionDirectory(root)
+      const groups = groupsDirectory(root)
       const hasGroups = this.#disk.list(groups).length > 0
       this.#files.moveAside(epoch, { root, from: root, names: hasGroups ? [basename(groups)] : [] })
       const found = this.#disk.list(from)

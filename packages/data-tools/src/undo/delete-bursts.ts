@@ -60,7 +60,8 @@ export class BurstFinder {
     const { path, zxid, stat, session = 0n } = change
     const { run } = burst
     const next = run.bursts[0]!.first
-    const [parent, isItem] = [parentOf(path), this.#isItem(path)]
+    const parent = parentOf(path)
+    const isItem = this.#isItem(path)
     if (stat.cversion !== 0 && !isItem && run.parents.size < parentCountMax) run.parents.add(path)
     run.isRecursive ||= path === this.#root || run.parents.has(parent)
     run.hasOtherWrites ||= (this.#writeZxidBySession.get(session) ?? Infinity) < next.zxid

@@ -125,7 +125,9 @@ function reissueTest(
 /** Follows a path from its deletion. `hasNamesake` means that the run has also deleted a different node there. */
 function fateOf(changes: readonly Change[], run: Run, isReissued: (stat: Stat) => boolean) {
   let deletion = changes[0]!
-  let [hasReturned, isDeletedAgain, hasNamesake] = [false, false, false]
+  let hasReturned = false
+  let isDeletedAgain = false
+  let hasNamesake = false
   for (const change of changes.slice(1)) {
     const isNewItem = isReissued(change.stat)
     hasReturned ||= !isNewItem && (isMissing(change) || hasValue(deletion, change))

@@ -32,7 +32,8 @@ export class HistorySource extends HistoryPages {
   /** The times that the history covers, by the leaders' clocks. Undefined if the user cannot read any. */
   async period(): Promise<{ readonly fromMs: number; readonly untilMs: number } | undefined> {
     try {
-      let [fromMs, untilMs] = [0, 0]
+      let fromMs = 0
+      let untilMs = 0
       const gapMs = await this.walk({ sinceMs: Number.MAX_SAFE_INTEGER }, (_, page) => {
         fromMs = Math.max(fromMs, page.beginsAtMs)
         untilMs = Math.max(untilMs, fromMs, page.nowMs)

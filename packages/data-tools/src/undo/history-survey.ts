@@ -75,7 +75,8 @@ class GroupSurvey {
       const isAlone = this.oldest?.zxid !== zxid && changes[at + 1]?.zxid !== zxid
       const run = this.finder.add(change, timeMs - this.stepMs, isAlone)
       if (run !== undefined && !deleted && stat.ephemeralOwner === 0n) {
-        const [parent, isLater] = [parentOf(path), !this.before && timeMs > (toTimeMs ?? 0)]
+        const parent = parentOf(path)
+        const isLater = !this.before && timeMs > (toTimeMs ?? 0)
         if (!isLater) run.shrunkMsByParent.set(parent, run.shrunkMsByParent.get(parent) ?? timeMs)
         else if (stat.cversion !== 0 && path !== '/') run.ctimeByLaterParent.set(path, stat.ctime)
         if (isLater) run.bursts[0]!.laterMs = timeMs
@@ -138,7 +139,8 @@ export async function surveyHistory(
   const isByTime = !deleted && toZxid === undefined
   const sinceMs = isByTime ? toTimeMs! : fromMs
   const byGroup = new Map<number, GroupSurvey>()
-  let [isEarlierRelease, isDenied] = [false, false]
+  let isEarlierRelease = false
+  let isDenied = false
   const gapMs = await pages.walk({ sinceMs, wanted: [] }, (changes, page, id) => {
     if (page.extent === undefined) return (isEarlierRelease = true)
     isDenied ||= page.isDenied

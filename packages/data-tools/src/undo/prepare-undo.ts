@@ -155,7 +155,8 @@ function setLostAside({ past, live }: States, scope: Scope, { partial }: Options
     scope,
   )
   for (const path of lost) {
-    const [node, now] = [past.get(path)!, live.get(path)]
+    const node = past.get(path)!
+    const now = live.get(path)
     if (now ? isPlaceholder(node, now) : parents.has(path))
       past.set(path, { ...node, value: now?.value ?? null })
     else past.delete(path)

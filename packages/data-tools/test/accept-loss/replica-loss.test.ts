@@ -22,7 +22,8 @@ import {
 
 const server = servers[1]
 const directory = `${server.dataDir}/version-2`
-const [olderLog, newestLog] = [`${directory}/log.100000001`, `${directory}/log.200000001`]
+const olderLog = `${directory}/log.100000001`
+const newestLog = `${directory}/log.200000001`
 const end = makeZxid(2, 3)
 
 /** Three transactions in each of two epochs, with a log file for each epoch. */

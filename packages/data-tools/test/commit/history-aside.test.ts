@@ -59,7 +59,8 @@ it('retires them when the server rejoins', () => {
 })
 
 it('keeps them after a loss, unless they have transactions that were given up', () => {
-  const [within, ahead] = [serverWith(derived), serverWith(['log/undo-1/log.2-4'])]
+  const within = serverWith(derived)
+  const ahead = serverWith(['log/undo-1/log.2-4'])
   commit([within, ahead].map((server) => new ReplicaLoss(toolDisk, server)))
   assert.doesNotMatch(within.namesIn('data') + within.namesIn('log'), /damaged/)
   assert.equal(ahead.namesIn('log'), 'damaged.1.undo-1 version-2')

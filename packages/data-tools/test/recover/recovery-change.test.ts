@@ -12,7 +12,8 @@ import { membershipWith, survivor } from './sample-survivor.ts'
 const dataDir = scratchDirectory('data-tools')
 
 it('a recovery backs up the membership file of a server that has joined', () => {
-  const [path, configFile] = [join(dataDir, 'zoo.cfg'), join(dataDir, 'membership')]
+  const path = join(dataDir, 'zoo.cfg')
+  const configFile = join(dataDir, 'membership')
   const before = membershipWith([1, 2, 3], 5)
   mkdirSync(join(dataDir, 'version-2'))
   writeFileSync(path, 'quorate.join=s2:2181\n')

@@ -8,7 +8,11 @@ import { BurstFinder } from '../../src/undo/delete-bursts.ts'
 import { isInRun, joinBursts, likeliest, rivalsOf } from '../../src/undo/delete-runs.ts'
 import type { Change } from '../../src/undo/history-pages.ts'
 
-const [operator, secondOperator, producer, consumer, worker] = [1n, 2n, 3n, 4n, 5n]
+const operator = 1n
+const secondOperator = 2n
+const producer = 3n
+const consumer = 4n
+const worker = 5n
 const numbers = Array.from({ length: 60 }, (_, i) => i)
 const incidents = fc.record({
   shape: fc.constantFrom('queue', 'flat', 'nested'),
@@ -37,7 +41,8 @@ class History {
 
   /** Creates or deletes each path, in one transaction. */
   toggle(session: bigint, ...paths: string[]): void {
-    const [zxid, timeMs] = [++this.#zxid, ++this.timeMs]
+    const zxid = ++this.#zxid
+    const timeMs = ++this.timeMs
     for (const path of paths) {
       const fresh = {
         czxid: zxid,

@@ -149,7 +149,8 @@ function* routineRemovals(files: Inventory, situation: Situation): Generator<Rem
 function offers(files: Inventory, situation: Situation): Offer[] {
   const { data, activity, retention, isStored } = situation
   if (data === 'changing') return []
-  const [count, retainCount] = [loadable(files, situation).length, retainCountOf(retention)]
+  const count = loadable(files, situation).length
+  const retainCount = retainCountOf(retention)
   const isStopped = activity === 'stopped'
   // A log with values of the journal can go once its snapshots have gone.
   const unlent = { ...situation, lentZxid: Infinity }

@@ -58,7 +58,8 @@ test('only committed transactions are expected once another program has changed 
 })
 
 test('the start of an epoch is expected only at the end, and nothing after the end', () => {
-  const [end, start] = [mark.epochEnds[0], 0x2_0000_0000]
+  const end = mark.epochEnds[0]
+  const start = 0x2_0000_0000
   const expected = (fields: Partial<typeof mark>) => [
     ...new Set(expectedZxidsOf({ ...mark, ...fields }, epochs)),
   ]

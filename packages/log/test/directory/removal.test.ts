@@ -57,7 +57,8 @@ function removed(names: string, situation: Partial<Situation>): string {
   }
 }
 
-const [expired, undo] = ['snapshot.2 log.2', 'log.1 snapshot.0']
+const expired = 'snapshot.2 log.2'
+const undo = 'log.1 snapshot.0'
 const allButTwo = `${expired}, ${undo}, snapshot.3 log.3, damaged.1.snapshot.1`
 const off = { retention: { ...retention, purgeIntervalMs: 0 } }
 const repairs = 'damaged.1.log.1 damaged.2.log.1 damaged.3.log.1 damaged.4 damaged.5'

@@ -30,7 +30,8 @@ interface Outcome {
 }
 
 test('an empty directory is a first start', () => {
-  const [disk, made] = [new MemoryDisk(), [] as string[]]
+  const disk = new MemoryDisk()
+  const made = [] as string[]
   disk.makeDirectory = (path) => void made.push(path)
   const { recovery } = recovered(disk, { dataDirectory: '/data' })
   assert.deepEqual(made, ['/data/version-2', data])
@@ -175,7 +176,8 @@ test('a damaged snapshot is not skipped if the log ends before it or has a gap',
 
 test('a damaged snapshot is not skipped if the log lacks the end of its epoch', () => {
   const disk = new MemoryDisk()
-  const [first, second] = [0x1_0000_0000, 0x2_0000_0000]
+  const first = 0x1_0000_0000
+  const second = 0x2_0000_0000
   putSnapshots(disk, 0, first + 4, second + 1)
   writeLog(disk, [[first + 1, first + 2]])
   writeLog(disk, [[second + 1, second + 2]])
@@ -464,7 +466,8 @@ test('a truncation that cannot end at its zxid touches nothing', () => {
 })
 
 test('a truncation whose file is removed after the search keeps the other files', () => {
-  const [disk, searched] = [new MemoryDisk(), new MemoryDisk()]
+  const disk = new MemoryDisk()
+  const searched = new MemoryDisk()
   for (const each of [disk, searched]) writeLog(each, [[1, 2]])
   writeLog(searched, [[3, 4]])
   const options = { disk, dataDirectory: data, logDirectory: data, zxid: 3 }

@@ -91,7 +91,8 @@ test('an older record that no earlier file has is refused', () => {
 function interruptedFollower(random: () => number) {
   const below = (limit: number) => Math.floor(random() * limit)
   const files: Zxid[][] = [[]]
-  let [applied, last] = [0, 0]
+  let applied = 0
+  let last = 0
   for (let runsLeft = 1 + below(5); runsLeft > 0; runsLeft--) {
     const end = applied + 1 + below(16)
     for (const zxid of range(applied + 1, end)) {

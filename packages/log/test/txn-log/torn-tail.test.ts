@@ -21,7 +21,8 @@ const zeros = (length: number) => new Uint8Array(length)
 
 /** The tail of a log whose first record ends at `offset`. */
 function tailOf(parts: readonly Uint8Array[], offset = 512): LogTail {
-  const [disk, header] = [new MemoryDisk(), zeros(logHeaderLength)]
+  const disk = new MemoryDisk()
+  const header = zeros(logHeaderLength)
   writeLogHeader(header, 0)
   disk.install('/log.1', concatBytes([header, record(1, offset - logHeaderLength), ...parts]))
   const reader = new LogFileReader(disk, '/log.1')

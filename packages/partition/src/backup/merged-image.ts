@@ -118,7 +118,8 @@ export class MergedImage implements SnapshotImage {
     const sessions = new JuteWriter()
     let count = 0
     yield* eachOfVector(image, (reader) => {
-      const [id, timeoutMs] = [reader.readSessionId(), reader.readInt()]
+      const id = reader.readSessionId()
+      const timeoutMs = reader.readInt()
       sessions.writeSessionId(id)
       sessions.writeInt(timeoutMs)
       count++

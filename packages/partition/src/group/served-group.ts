@@ -110,7 +110,8 @@ export class ServedGroup {
       Math.min(pageBytesMax, options.juteMaxBuffer / 2),
     )
     const images = new ImageQueries(service, clock)
-    const [{ changes }, journal] = [service, replica.changeJournal]
+    const { changes } = service
+    const journal = replica.changeJournal
     const table = {
       ...unitQueries(units, writes),
       ...extensionQueries(units, options),

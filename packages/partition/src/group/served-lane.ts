@@ -196,7 +196,9 @@ export class ServedLane implements ClientLink, Required<LanePort> {
   }
 
   close(): void {
-    const [id, reason, wasIdle] = [this.id, this.#releaseReason, this.#wasIdle]
+    const id = this.id
+    const reason = this.#releaseReason
+    const wasIdle = this.#wasIdle
     this.#send(
       reason === undefined ? { type: 'dropped', id } : { type: 'lost', id, reason, wasIdle },
     )

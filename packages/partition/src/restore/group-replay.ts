@@ -168,7 +168,8 @@ export class GroupReplay {
 
   #checkNothingSkipped(zxid: Zxid): void {
     if (zxid === this.#zxid + 1) return
-    const [from, to] = [this.#zxid + this.zxidOffset, zxid + this.zxidOffset]
+    const from = this.#zxid + this.zxidOffset
+    const to = zxid + this.zxidOffset
     if (this.#parts.milestones.some((position) => from < position && position < to))
       throw this.#gap(
         'the group has committed transactions at the end of that epoch that are missing',

@@ -126,11 +126,14 @@ export function groupStop(
   start: Zxid,
   copies: readonly ArrivedCopy[],
 ): Pick<GroupPlan, 'stop' | 'stoppedBy'> {
-  let [stop, stoppedBy]: [Zxid, string?] = [firstLate(span, start)]
+  let stop = firstLate(span, start)
+  let stoppedBy: string | undefined
   for (const { unit, sealedAt = 0 } of copies)
     for (const { kind, zxid } of span.stepsByUnit.get(unit) ?? [])
-      if (kind === 'released' && zxid > Math.max(start, sealedAt) && zxid < stop)
-        [stop, stoppedBy] = [zxid, unit]
+      if (kind === 'released' && zxid > Math.max(start, sealedAt) && zxid < stop) {
+        stop = zxid
+        stoppedBy = unit
+      }
   return { stop, stoppedBy }
 }
 

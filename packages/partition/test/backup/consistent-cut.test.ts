@@ -116,7 +116,8 @@ function load(reader: JuteReader, zxid: number): Tree {
   for (let start = reader.position; reader.readString() !== '/'; start = reader.position) {
     const pathEnd = reader.position
     const dataStart = reader.skipBuffer() < 0 ? -1 : pathEnd + 4
-    const [dataEnd, aclId] = [reader.position, reader.readLong()]
+    const dataEnd = reader.position
+    const aclId = reader.readLong()
     loader.addNode(reader.bytes, start + 4, pathEnd, dataStart, dataEnd, aclId, reader.position)
     reader.position += statPersistedLength
   }

@@ -58,7 +58,8 @@ function ask(
   return body.map(({ state }) => names.find((name) => OutcomeState[name] === state)!)
 }
 
-const [never, applied] = [report('neverApplied'), report('applied')]
+const never = report('neverApplied')
+const applied = report('applied')
 
 test('the gateway offers the extensions itself, and does not announce them to the groups', () => {
   const bed = new GatewayBed()

@@ -115,7 +115,8 @@ test('the wait for a held root group counts from its last contact with a leader,
 
 test('a hold of the root group ends a handshake in progress, but not a connection that has sent nothing', () => {
   const bed = new GatewayBed()
-  const [greeting, silent] = [bed.open(), bed.open()]
+  const greeting = bed.open()
+  const silent = bed.open()
   bed.greet(greeting)
   bed.gateway.rootHeld(bed.nowMs)
   assert.deepEqual([greeting.isClosed, silent.isClosed], [true, false])

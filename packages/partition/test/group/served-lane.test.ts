@@ -132,7 +132,8 @@ test('a client cannot send a command', () => {
 
 test('a released copy appears in no count, list or event', () => {
   const world = GroupWorld.started()
-  const [owner, root] = [world.connect(), world.connect()]
+  const owner = world.connect()
+  const root = world.connect()
   owner.create('/t/a')
   owner.create('/t/a/e', { flags: CreateMode.ephemeral })
   const session = formatSessionId(owner.id)

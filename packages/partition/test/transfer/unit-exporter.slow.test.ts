@@ -120,7 +120,8 @@ test('an export with too many changed paths is lost', () => {
 test('a unit that leaves the root and returns keeps its parent exact, and is counted by its new quota', () => {
   const root = new GroupTree().create('/t', unit, `${unit}/a`, `${unit}/a/b`)
   const group = new GroupTree()
-  const [parent, original] = [nodeAt(root.tree, '/t'), subtreeAt(root.tree, unit)]
+  const parent = nodeAt(root.tree, '/t')
+  const original = subtreeAt(root.tree, unit)
   copy(new UnitExporter(root.tree, unit), group)
   root.change({ purge: { unit, keepsTop: true } }).apply()
   assert.deepEqual(unitSize(root.tree, unit), { nodeCount: 1, dataBytes: 0 })

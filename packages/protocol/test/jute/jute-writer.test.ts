@@ -11,7 +11,8 @@ test('what is written when the buffer is exactly full lands in the larger one', 
     (writer) => writer.writeString('seven'),
   ]
   for (const write of writes) {
-    const [full, roomy] = [new JuteWriter(4), new JuteWriter(64)]
+    const full = new JuteWriter(4)
+    const roomy = new JuteWriter(64)
     for (const writer of [full, roomy]) {
       writer.writeInt(-1)
       write(writer)

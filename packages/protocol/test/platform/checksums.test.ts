@@ -19,7 +19,8 @@ const cut = fc
 
 /** Adler-32 as RFC 1950 defines it, one byte after the other. */
 function plainAdler32(data: Uint8Array): number {
-  let [a, b] = [1, 0]
+  let a = 1
+  let b = 0
   for (const byte of data) {
     a = (a + byte) % 65_521
     b = (b + a) % 65_521
@@ -62,7 +63,8 @@ test('Adler-32 of the largest sums does not overflow', () => {
 })
 
 function continued(start: number, data: Uint8Array): number {
-  let [a, b] = [start, start]
+  let a = start
+  let b = start
   for (const byte of data) {
     a = (a + byte) % 65_521
     b = (b + a) % 65_521

@@ -66,7 +66,8 @@ async function isOthers(
 }
 
 export function areEqual(a: Uint8Array | null, b: Uint8Array | null): boolean {
-  const [one, other] = [a ?? none, b ?? none]
+  const one = a ?? none
+  const other = b ?? none
   return one.length === other.length && one.every((byte, i) => byte === other[i])
 }
 

@@ -12,7 +12,8 @@ useServer()
 
 describe('Barrier', { timeout: 60_000 }, () => {
   it('holds everybody up until it is removed', async () => {
-    const [a, b] = [await server.client(), await server.client()]
+    const a = await server.client()
+    const b = await server.client()
     const barrier = new Barrier(a, '/barrier/one')
     await Promise.all([barrier.set(), barrier.set()])
     const passed: string[] = []
@@ -29,7 +30,8 @@ describe('Barrier', { timeout: 60_000 }, () => {
   })
 
   it('does not hold up one whose session is over', async () => {
-    const [a, b] = [await server.client(), await server.client()]
+    const a = await server.client()
+    const b = await server.client()
     await new Barrier(a, '/barrier/closed').set()
     const waiting = assert.rejects(new Barrier(b, '/barrier/closed').wait(), {
       code: /Closed|SessionExpired/,
@@ -73,7 +75,8 @@ describe('DoubleBarrier', { timeout: 60_000 }, () => {
   })
 
   it('is left by those who remain when a member is gone', async () => {
-    const [a, b] = [await server.client(), await server.client()]
+    const a = await server.client()
+    const b = await server.client()
     const [mine, theirs] = [a, b].map((zk) => new DoubleBarrier(zk, '/double/gone', 2))
     await Promise.all([mine.enter(), theirs.enter()])
     await Promise.all([mine.leave(), server.expire(b)])

@@ -25,7 +25,8 @@ async function untilEnd(latch: LeaderLatch): Promise<void> {
 
 describe('LeaderLatch', { timeout: 60_000 }, () => {
   it('has one leader, the one that came first, and the next when it leaves', async () => {
-    const [a, b] = [await started('/latch/turns', 'a'), await started('/latch/turns', 'b')]
+    const a = await started('/latch/turns', 'a')
+    const b = await started('/latch/turns', 'b')
     const first = await a.latch.untilLeader()
     assert.deepEqual([a.latch.isLeader, b.latch.isLeader], [true, false])
     assert.deepEqual(
@@ -71,7 +72,8 @@ describe('LeaderLatch', { timeout: 60_000 }, () => {
   })
 
   it('goes to the end of the line when its leader resigns or loses its node', async () => {
-    const [a, b] = [await started('/latch/resign', 'a'), await started('/latch/resign', 'b')]
+    const a = await started('/latch/resign', 'a')
+    const b = await started('/latch/resign', 'b')
     const first = await a.latch.untilLeader()
     await first.release()
     const second = await b.latch.untilLeader()
@@ -83,7 +85,8 @@ describe('LeaderLatch', { timeout: 60_000 }, () => {
   })
 
   it('passes on when a session expires, and ends with it', async () => {
-    const [a, b] = [await started('/latch/expiry', 'a'), await started('/latch/expiry', 'b')]
+    const a = await started('/latch/expiry', 'a')
+    const b = await started('/latch/expiry', 'b')
     const first = await a.latch.untilLeader()
     await server.expire(a.zk)
     const second = await b.latch.untilLeader()
@@ -121,7 +124,8 @@ describe('LeaderLatch', { timeout: 60_000 }, () => {
   })
 
   it('gives up waiting, and continues taking part', async () => {
-    const [a, b] = [await started('/latch/wait', 'a'), await started('/latch/wait', 'b')]
+    const a = await started('/latch/wait', 'a')
+    const b = await started('/latch/wait', 'b')
     await a.latch.untilLeader()
     await assert.rejects(b.latch.untilLeader({ deadlineMs: 10 }), { code: 'OperationTimeout' })
     await a.latch.close()
@@ -154,7 +158,8 @@ describe('LeaderLatch', { timeout: 60_000 }, () => {
 
   it('has left the line when it is closed while it waits', async () => {
     await using memory = await startInMemoryServer()
-    const [zk, other] = [await memory.client(), await memory.client()]
+    const zk = await memory.client()
+    const other = await memory.client()
     const leader = new LeaderLatch(zk, '/latch')
     await leader.start()
     const latch = new LeaderLatch(other, '/latch')

@@ -58,7 +58,8 @@ describe('after an outage of 21 seconds', () => {
   it('nested acquisitions hold the same node again, and leave it to the outer job', async () => {
     await using server = await startInMemoryServer()
     const zk = await server.client({ timeout: 30_000 })
-    const [mutex, rival] = [new ReentrantMutex(zk, '/l'), new Mutex(zk, '/l')]
+    const mutex = new ReentrantMutex(zk, '/l')
+    const rival = new Mutex(zk, '/l')
     await mutex.run(async (outer) => {
       await outage(server)
       for (const inner of await Promise.all([mutex.acquire(), mutex.tryAcquire()])) {

@@ -28,7 +28,8 @@ describe('MultiLock', { timeout: 60_000 }, () => {
 
   it('keeps nothing when one of the locks cannot be had', async () => {
     const zk = await server.client()
-    const [a, b] = [new Mutex(zk, '/multi/d'), new ReadWriteLock(zk, '/multi/e')]
+    const a = new Mutex(zk, '/multi/d')
+    const b = new ReadWriteLock(zk, '/multi/e')
     const lock = new MultiLock(zk, [b.write, a])
     const reader = await b.read.acquire()
     assert.equal(await lock.tryAcquire(), undefined)

@@ -154,7 +154,8 @@ describe('Mutex', { timeout: 60_000 }, () => {
   })
 
   it('passes on when the session of its holder expires', async () => {
-    const [a, b] = [await server.client(), await server.client()]
+    const a = await server.client()
+    const b = await server.client()
     const held = await new Mutex(a, '/mutex/expiry').acquire()
     const next = new Mutex(b, '/mutex/expiry').acquire()
     await server.expire(a)
@@ -251,7 +252,8 @@ describe('Mutex', { timeout: 60_000 }, () => {
   })
 
   it('that waits ends with the session', async () => {
-    const [a, b] = [await server.client(), await server.client()]
+    const a = await server.client()
+    const b = await server.client()
     await using held = await new Mutex(a, '/mutex/closed').acquire()
     const waiting = new Mutex(b, '/mutex/closed').acquire()
     await lineOf(new Mutex(a, '/mutex/closed'), 2)

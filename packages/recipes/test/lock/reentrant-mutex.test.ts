@@ -27,10 +27,8 @@ describe('ReentrantMutex', { timeout: 60_000 }, () => {
 
   it('excludes other objects', async () => {
     const zk = await server.client()
-    const [a, b] = [
-      new ReentrantMutex(zk, '/reentrant/two'),
-      new ReentrantMutex(zk, '/reentrant/two'),
-    ]
+    const a = new ReentrantMutex(zk, '/reentrant/two')
+    const b = new ReentrantMutex(zk, '/reentrant/two')
     const held = await a.acquire()
     assert.equal(await b.tryAcquire(), undefined)
     const waiting = b.acquire()

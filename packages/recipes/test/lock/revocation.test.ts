@@ -8,7 +8,8 @@ useServer()
 
 describe('a revocation', { timeout: 60_000 }, () => {
   it('is told to the holder, who keeps the lock until it releases it', async () => {
-    const [a, b] = [await server.client(), await server.client()]
+    const a = await server.client()
+    const b = await server.client()
     const held = await new Mutex(a, '/revocable/held', { id: 'a' }).acquire()
     const mutex = new Mutex(b, '/revocable/held')
     const asked = once(held.revocation(), 'abort')

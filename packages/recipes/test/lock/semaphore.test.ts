@@ -86,7 +86,8 @@ describe('Semaphore', { timeout: 60_000 }, () => {
   })
 
   it('gets back the lease of a session that expires', async () => {
-    const [a, b] = [await server.client(), await server.client()]
+    const a = await server.client()
+    const b = await server.client()
     const lost = await new Semaphore(a, '/semaphore/expiry', 1).acquire()
     const waiting = new Semaphore(b, '/semaphore/expiry', 1).acquire()
     await server.expire(a)

@@ -108,10 +108,8 @@ describe('a persistent node', () => {
     limits,
     async () => {
       await using memory = await startInMemoryServer()
-      const [renewed, stranger] = [
-        await memory.client({ onExpired: 'renew' }),
-        await memory.client(),
-      ]
+      const renewed = await memory.client({ onExpired: 'renew' })
+      const stranger = await memory.client()
       const bytes = renewed.chroot('/', { codec: 'bytes' })
       let before: Stat | null = null
       const exists = async (): Promise<Stat | null> => {

@@ -46,7 +46,8 @@ describe('an item whose lock was lost', () => {
   it('stays with its next holder when it is released here', async () => {
     await using server = await startInMemoryServer()
     const zk = await server.client()
-    const [jobs, theirs] = [lockingQueue(zk, '/jobs'), lockingQueue(zk, '/jobs')]
+    const jobs = lockingQueue(zk, '/jobs')
+    const theirs = lockingQueue(zk, '/jobs')
     await jobs.put('a')
     const item = await jobs.take()
     await zk.delete(item.path.replace('entries', 'taken'))

@@ -42,7 +42,8 @@ describe('a queue', () => {
   })
 
   it('gives each item to one consumer', limits, async () => {
-    const [mine, theirs] = [queue(zk, path), queue(other, path)]
+    const mine = queue(zk, path)
+    const theirs = queue(other, path)
     const all = Array.from({ length: 100 }, (_, i) => `${i}`)
     const takes = all.map((_, i) => (i % 2 === 0 ? mine : theirs).take())
     for (const item of all) await mine.put(item)
@@ -144,7 +145,8 @@ describe('a priority queue', () => {
 
 describe('a locking queue', () => {
   it('keeps an item until it is consumed', limits, async () => {
-    const [mine, theirs] = [lockingQueue(zk, path), lockingQueue(other, path)]
+    const mine = lockingQueue(zk, path)
+    const theirs = lockingQueue(other, path)
     await mine.put('a')
     const item = await mine.take()
     assert.equal(item.value, 'a')
@@ -183,7 +185,8 @@ describe('a locking queue', () => {
     const items = lockingQueue(zk, path)
     await items.put('b')
     await items.put('a', { priority: 1 })
-    const [a, b] = [await items.take(), await items.take()]
+    const a = await items.take()
+    const b = await items.take()
     assert.deepEqual([a.value, b.value], ['a', 'b'])
     await a.consume()
     await b[Symbol.asyncDispose]()

@@ -118,7 +118,8 @@ export class AccessGate {
   takeExcess(): readonly AdmittedClient[] {
     if (!this.#hasNewWatches) return []
     this.#hasNewWatches = false
-    const [holders, bytesMax] = [[...this.holders], this.#watchBytesMax()]
+    const holders = [...this.holders]
+    const bytesMax = this.#watchBytesMax()
     const large = holders.filter(({ held }) => held!.watchBytes > bytesMax / holders.length)
     let bytes = holders.reduce((sum, { held }) => sum + held!.watchBytes, 0)
     return large.filter((client) => {

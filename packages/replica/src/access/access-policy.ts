@@ -97,7 +97,8 @@ export class AccessPolicy {
     let shown = acl
     for (const name of namesIn(identities, userScheme)) {
       const { passwords = [], digests = [] } = this.#usersByName.get(name) ?? {}
-      const [current, old] = [passwords[0], passwords[1]?.digest ?? digests.at(-1)]
+      const current = passwords[0]
+      const old = passwords[1]?.digest ?? digests.at(-1)
       if (current === undefined || old === undefined) continue
       const login = userIdentity(name, current).id
       if (identities.some(({ scheme, id }) => scheme === userScheme && id === login)) continue

@@ -84,7 +84,9 @@ export class GrantStarts {
 
 /** Gives edited rules their starts. Access that continues keeps its start, and all other access starts at the cut. */
 export function withStarts(before: AccessRules, edited: AccessRules, cut: HistoryCut): AccessRules {
-  const [was, is, zxid] = [new GrantStarts(before), new GrantStarts(edited), cut.zxids[0]!]
+  const was = new GrantStarts(before)
+  const is = new GrantStarts(edited)
+  const zxid = cut.zxids[0]!
   let cuts = before.starts?.cuts ?? []
   const startOf = (subject: string, target: string, path = target): Zxid => {
     if (is.ownOf(subject, target) === undefined) return 0

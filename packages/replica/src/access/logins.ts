@@ -157,7 +157,8 @@ export class Logins {
     if (this.isRevoked(proven)) this.state.lastLogins.remember(connection, proven)
     else if (name !== undefined && this.passwordsOf(name)?.length === 0)
       this.state.lastLogins.remember(connection, [{ scheme: userScheme, id: `${name}:` }])
-    const [ip, session] = [connection.remoteAddress, formatSessionId(connection.sessionId)]
+    const ip = connection.remoteAddress
+    const session = formatSessionId(connection.sessionId)
     this.state.loginFailed({ scheme, ip, session, name }, this.#options.audit)
   }
 

@@ -129,9 +129,13 @@ function needBelow(need: Refusal['need']): Refusal['need'] {
 
 /** Where the path ends after `depth` levels, or after fewer if it is long. */
 function cutAt({ bytes, start, end }: Frame, depth: number): number {
-  let [cut, count] = [start, 0]
+  let cut = start
+  let count = 0
   for (let at = start + 1; at <= Math.min(end, start + pathBytesMax) && count < depth; at++)
-    if (at === end || bytes[at] === slash) [cut, count] = [at, count + 1]
+    if (at === end || bytes[at] === slash) {
+      cut = at
+      count++
+    }
   return cut
 }
 

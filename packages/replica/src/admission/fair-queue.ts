@@ -89,7 +89,8 @@ export class FairQueue {
   }
 
   #placeOf(tag: number): number {
-    let [low, high] = [0, this.#tags.length]
+    let low = 0
+    let high = this.#tags.length
     while (low < high) {
       const middle = (low + high) >>> 1
       if (this.#tags[middle]! > tag) low = middle + 1

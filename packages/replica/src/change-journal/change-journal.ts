@@ -328,7 +328,9 @@ export class ChangeJournal extends JournalQueries {
   /** A transaction has been applied while the journal did not record. Returns the open chunk if recording resumes with it. */
   #replayed(tree: Tree, hasEntry: boolean): Chunk | undefined {
     const { timeMs, isEntryIndexed, length } = this.#writer
-    const [before, after, wasExact] = [this.position, positionOf(tree), this.#isTreeExact]
+    const before = this.position
+    const after = positionOf(tree)
+    const wasExact = this.#isTreeExact
     this.#isTreeExact = tree.isExact
     if (!this.#replay!.skips({ before, after, wasExact, timeMs, hasEntry })) this.#resume(timeMs)
     // A few unused ACLs may stay in the trailer, because encoding them again for each transaction would slow down the replay.

@@ -49,7 +49,9 @@ const segmentCount = 16
 /** Removing a file delays the journal's writes for a time that grows with its size. */
 const segmentBytesMax = 16 * 1_048_576
 /** One batch of large writes can add tens of megabytes before the disk gets its turn. */
-const [unwrittenBytesMin, unwrittenBytesMax] = [8 * 1_048_576, 64 * 1_048_576]
+const unwrittenBytesMin = 8 * 1_048_576
+/** Bounds the memory that a slow disk can hold, however large the journal may grow. */
+const unwrittenBytesMax = 64 * 1_048_576
 const indexBytesMax = 32 * 1_048_576
 /** A lack of disk space does not limit the journal to less than this. */
 const limitedBytesMin = 1_048_576

@@ -269,7 +269,8 @@ export class ChunkList {
 
   /** Whether there is a chunk at this index that is joined to the one before it. */
   #isJoined(index: number): boolean {
-    const [before, chunk] = [this.#chunks[index - 1], this.#chunks[index]]
+    const before = this.#chunks[index - 1]
+    const chunk = this.#chunks[index]
     return before !== undefined && chunk !== undefined && isSamePosition(before.to, chunk.from)
   }
 

@@ -38,8 +38,16 @@ type Origin = Pick<TxnMoment, 'sessionHigh' | 'sessionLow' | 'timeMs'>
 
 /** A longer pause ends a run. */
 export const deleteGapMs = 10_000
+/** A run with fewer deletes is not worth showing. */
 const countMin = 10
-const [openMax, keptMax, aclsMax, pathBytesMax] = [4_096, 64, 16, 1_024]
+/** Bounds the memory of the runs that may still grow. There are two generations of this size, and the older one is dropped whole. */
+const openMax = 4_096
+/** Bounds the list of large runs. When it is full, the smallest of the older half is dropped. */
+const keptMax = 64
+/** A run remembers this many different ACLs. With more, it remembers none. */
+const aclsMax = 16
+/** The delete of a longer path is not counted, so that the memory of a run is bounded. */
+const pathBytesMax = 1_024
 const slash = 0x2f
 
 export class DeleteRuns {
@@ -127,8 +135,10 @@ export class DeleteRuns {
         // A group's share of a large delete may be just its top node.
         keptAtCount: this.isGroup ? 1 : countMin,
       }
-    if (run !== known && this.#openByKey.set(key, run).size >= openMax)
-      [this.#olderByKey, this.#openByKey] = [this.#openByKey, new Map()]
+    if (run !== known && this.#openByKey.set(key, run).size >= openMax) {
+      this.#olderByKey = this.#openByKey
+      this.#openByKey = new Map()
+    }
     return run
   }
 

@@ -23,7 +23,10 @@ import {
 
 const version = 2
 const rangeVersion = 3
-const [firstZxidAt, lastZxidAt, rangeLength] = [1, 9, 17]
+// The offsets and the length of a range note, from the grammar above.
+const firstZxidAt = 1
+const lastZxidAt = 9
+const rangeLength = 17
 const typeNote = record({ version: byte, czxid: zxid, path: string, type: getNodeTypeResponse })
 
 const persistentType: GetNodeTypeResponse = { type: 0, ttl: 0 }

@@ -73,7 +73,8 @@ export class LogLoans {
   next(sealedBytes: number, afterZxid: Zxid): Loan | undefined {
     const { settings, driver, files } = this.#parts
     if (!this.isLogOpen) return undefined
-    const [nowMs, bytesPerMs] = [driver.monotonicMs, settings.heavyBytesPerSecond / 1_000]
+    const nowMs = driver.monotonicMs
+    const bytesPerMs = settings.heavyBytesPerSecond / 1_000
     const excessBytes = this.#excessBytes + sealedBytes - (nowMs - this.#sealedMs) * bytesPerMs
     this.#excessBytes = Math.max(0, Math.min(excessBytes, 2 * burstMs * bytesPerMs))
     this.#sealedMs = nowMs
@@ -214,7 +215,8 @@ export class LogLoans {
     }
     this.updatePlace(loan)
     const { afterZxid: after, place, valuesLength } = loan
-    const [disk, places] = [view ?? this.#parts.disk, new LogPlaces()]
+    const disk = view ?? this.#parts.disk
+    const places = new LogPlaces()
     const file = listLogs(disk, directory).findLast(({ zxid }) => zxid <= place.zxid)
     if (file !== undefined) places.add(file.path, place)
     const log = new TxnLogReader({ disk, directory, after, places, platform: this.#parts.platform })

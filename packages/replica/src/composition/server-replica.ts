@@ -149,7 +149,8 @@ export class ServerReplica {
    * @returns false if the other voters are not a quorum, or this server is not running or cannot write to its disk
    */
   repair(reason: string): boolean {
-    const [deployment, engine] = [this.#deployment, this.#engine]
+    const deployment = this.#deployment
+    const engine = this.#engine
     if (engine === undefined || this.#isStopped || deployment.canRepair !== true) return false
     if (this.damage !== undefined) return true
     this.#condemning = { reason }

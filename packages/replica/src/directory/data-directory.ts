@@ -182,7 +182,8 @@ export class DataDirectory {
   }
 
   #warn(code: LogCode, message: string): void {
-    const [nowMs, reported] = [this.#port.monotonicMs, this.#reportedAtMsByMessage]
+    const nowMs = this.#port.monotonicMs
+    const reported = this.#reportedAtMsByMessage
     for (const [each, atMs] of reported) if (nowMs - atMs >= reportIntervalMs) reported.delete(each)
     if (reported.has(message)) return
     reported.set(message, nowMs)

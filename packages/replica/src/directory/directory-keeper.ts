@@ -164,7 +164,8 @@ export class DirectoryKeeper {
   }
 
   *#lastRound(): Task<void> {
-    const [parts, directory] = [this.#parts, this.#directory]
+    const parts = this.#parts
+    const directory = this.#directory
     const { replica } = parts
     const { copyFailure } = replica.upkeep!
     parts.ledger.withdraw()
@@ -225,7 +226,8 @@ export class DirectoryKeeper {
   #shortageOn(volume: Volume, { plan, usage, total }: Measurement): Shortage[] {
     const { deficitBytes, freeBytes, slackBytes } = plan[volume]
     if (deficitBytes <= 0) return []
-    const [own, all] = [usage[`${volume}SurplusBytes`], total[`${volume}SurplusBytes`]]
+    const own = usage[`${volume}SurplusBytes`]
+    const all = total[`${volume}SurplusBytes`]
     // Where the log itself fills the volume, each step buys writes, and the snapshots that follow free the rest.
     const isBusy = this.#watches[volume].loggedBytes >= plan.unitBytes
     const lackBytes = Math.max(deficitBytes, roomUnits * plan.unitBytes - freeBytes)

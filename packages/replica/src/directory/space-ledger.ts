@@ -102,7 +102,8 @@ export class UsageMeter {
 
   measure(files: Inventory, surplus: Inventory): SpaceUsage {
     const { replica, isStored, compressesSnapshots } = this.#parts
-    const [logs, forUndo] = [ofKind(files, 'log'), files.filter(isForUndo)]
+    const logs = ofKind(files, 'log')
+    const forUndo = files.filter(isForUndo)
     const newest = ofKind(files, 'snapshot').at(-1) ?? { path: '', zxid: 0, bytes: 0 }
     const storeBytes = replica.storeStatus()?.diskBytes ?? 0
     // A damaged replica has no tree, but the server's other replicas must leave room for its repair.

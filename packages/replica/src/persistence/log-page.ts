@@ -132,7 +132,8 @@ function fill(
 ): { readonly tail: LogCursor; readonly records: Uint8Array } | undefined {
   const writer = new JuteWriter(4_096, platform)
   const frame = new Uint8Array(frameLength)
-  let [zxid, checksumAt] = [-1, 0]
+  let zxid = -1
+  let checksumAt = 0
   while (writer.position < pageBytes && zxid < last && reader.next() && reader.zxid <= last) {
     const txn = reader.bytes.subarray(reader.start, reader.end)
     const at = writer.position

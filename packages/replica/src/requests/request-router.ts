@@ -448,7 +448,8 @@ export class RequestRouter {
     receivedAtMs: number,
     err: number,
   ): void {
-    const [xid, type] = [readInt32(header, 0), readInt32(header, 4)]
+    const xid = readInt32(header, 0)
+    const type = readInt32(header, 4)
     connection.reply(xid, this.#host.lastZxid, err)
     this.#host.requestAnswered(connection, { type, xid, receivedAtMs })
   }

@@ -50,7 +50,8 @@ export class PastRules {
   #policyAt(zxid: Zxid): AccessPolicy | undefined {
     const version = this.#versions.find((it) => it.zxid <= zxid)
     if (version !== undefined) return version.policy
-    const [{ znodes }, path] = [this.#tree, utf8Encode(accessPath)]
+    const { znodes } = this.#tree
+    const path = utf8Encode(accessPath)
     const node = znodes.find(path, 0, path.length)
     return node !== absent && zxid < znodes.czxid(node) ? noPolicy : undefined
   }

@@ -10,7 +10,8 @@ import { grant, password, user } from './rules-fixture.ts'
 
 const digest = (text: string) => ({ scheme: 'digest', id: digestId(text) })
 const sasl = (id: string) => ({ scheme: 'sasl', id })
-const [current, old] = [password('a', 'second'), password('a', 'first', 10)]
+const current = password('a', 'second')
+const old = password('a', 'first', 10)
 const users = [
   user('a', { roles: ['r'], passwords: [current, old], digests: [digestId('a:oldest')] }),
   user('b'),

@@ -123,7 +123,8 @@ test('a request also needs the ACL, and a grant on the root does not reach quota
 
 test('a user is added, and then enforced, without disconnecting the clients that have its password', () => {
   const { login, change } = scene({ mode: 'report' })
-  const [right, wrong] = [login('orders:first'), login('orders:other')]
+  const right = login('orders:first')
+  const wrong = login('orders:other')
   assert.equal(create(right, '/apps').err, Ok)
   change({
     mode: 'enforce',
@@ -415,7 +416,8 @@ for (const mode of ['off', 'report', 'enforce'] as const)
 
 test('a revoked user’s session is listed while it lives, wherever it has logged in', () => {
   const { world, connect, login, change } = scene({ users: [user('orders'), user('other')] })
-  const [left, refused] = [login('orders:first'), connect()]
+  const left = login('orders:first')
+  const refused = connect()
   authenticate(connect(), 'other:wrong')
   change({ revocations: ['user:orders'] })
   authenticate(refused, 'orders:first')
@@ -432,10 +434,8 @@ test('a revoked user’s session is listed while it lives, wherever it has logge
 
 test('a revoked certificate gets no session, and the deletion of the rules ends all logins', () => {
   const { world, root, login } = scene({ ...orders, revocations: ['x509:CN=a'] })
-  const [client, certified] = [
-    login('orders:first'),
-    Object.assign(world.client(), { certificateName: 'CN=a' }),
-  ]
+  const client = login('orders:first')
+  const certified = Object.assign(world.client(), { certificateName: 'CN=a' })
   certified.sendConnect()
   assert.deepEqual([certified.isClosed, world.tree.timeoutMsBySession.size], [true, 2])
   remove(root, accessPath)

@@ -30,10 +30,8 @@ function edited(rules: AccessRules, edit: Partial<AccessRules>, zxids: Record<nu
 }
 
 test("a user's start is the beginning of its uninterrupted access, after any edits", () => {
-  const [names, paths] = [
-    ['a', 'b'],
-    ['/', '/x', '/x/y', '/xy'],
-  ]
+  const names = ['a', 'b']
+  const paths = ['/', '/x', '/x/y', '/xy']
   const name = fc.constantFrom(...names)
   const subject = fc.constantFrom('everyone', 'user:a', 'user:b', 'role:r', 'role:r', 'role:s')
   const step = fc.oneof(

@@ -7,7 +7,8 @@ const guess = (at: number) => ({ ...wrong, guess: `${at}` })
 
 test('every failed SASL login counts, and nobody overtakes the queue, which has one timer', () => {
   const throttle = new LoginThrottle()
-  const [timers, served]: [(() => void)[], number[]] = [[], []]
+  const timers: (() => void)[] = []
+  const served: number[] = []
   const wait = (sinceMs: number) =>
     throttle.wait({ ...wrong, sinceMs, proceed: () => served.push(sinceMs) }, 0, (_, run) =>
       timers.push(run),

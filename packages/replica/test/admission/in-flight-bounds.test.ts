@@ -91,11 +91,9 @@ test('outcome queries count as well', () => {
 
 test('a connection with nothing in flight is read, whatever the others do', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 2 })
-  const [busy, reader, writer] = [
-    world.connectedClient(),
-    world.connectedClient(),
-    world.connectedClient(),
-  ]
+  const busy = world.connectedClient()
+  const reader = world.connectedClient()
+  const writer = world.connectedClient()
   world.isDiskImmediate = false
   busy.sendRaw(createFrames(busy, '/n', 5))
   assert.equal(exists(reader, '/').err, ErrorCode.Ok)
@@ -144,7 +142,8 @@ test('a quiet connection gets room before the busy ones that were waiting', () =
 
 test('a connection that closes while paused drops its waiting requests', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 2 })
-  const [gone, other] = [world.connectedClient(), world.connectedClient()]
+  const gone = world.connectedClient()
+  const other = world.connectedClient()
   world.isDiskImmediate = false
   gone.sendRaw(createFrames(gone, '/gone', 10))
   gone.close()
@@ -170,7 +169,8 @@ test('globalOutstandingLimit still counts where it is the lower one', () => {
 
 test('a few large writes also reach the limit, until they are applied', () => {
   const world = new TestReplica({ outstandingBytesMax: 10_000 })
-  const [client, other] = [world.connectedClient(), world.connectedClient()]
+  const client = world.connectedClient()
+  const other = world.connectedClient()
   world.isDiskImmediate = false
   const data = new Uint8Array(6_000)
   const sendLarge = (path: string): number => sendCreate(client, path, { data })
@@ -203,7 +203,8 @@ test('the rest of a packet waits once its writes exceed the size limit', () => {
 
 test('requests that wait for a write count by their size, until their connection closes', () => {
   const world = new TestReplica({ outstandingBytesMax: 10_000 })
-  const [gone, other] = [world.connectedClient(), world.connectedClient()]
+  const gone = world.connectedClient()
+  const other = world.connectedClient()
   world.isDiskImmediate = false
   const path = `/${'long'.repeat(1_000)}`
   gone.sendRaw(joined(createFrame(gone, '/a'), ...[1, 2, 3, 4].map(() => readFrame(gone, path))))
@@ -217,7 +218,8 @@ test('requests that wait for a write count by their size, until their connection
 test('requests that wait only for their client to read do not pause other connections', () => {
   // Otherwise every writer would stay paused until that client's session expired.
   const world = new TestReplica({ globalOutstandingLimit: 10, queuedReplyBytesMax: 10_000 })
-  const [slow, other] = [world.connectedClient(), world.connectedClient()]
+  const slow = world.connectedClient()
+  const other = world.connectedClient()
   create(slow, '/large', { data: new Uint8Array(500_000) })
   slow.isStuck = true
   slow.takeFrames()
@@ -242,7 +244,8 @@ test('requests that wait only for their client to read do not pause other connec
 
 test('long requests that wait only for their client to read do not pause others either', () => {
   const world = new TestReplica({ outstandingBytesMax: 20_000, queuedReplyBytesMax: 10_000 })
-  const [slow, other] = [world.connectedClient(), world.connectedClient()]
+  const slow = world.connectedClient()
+  const other = world.connectedClient()
   create(slow, '/large', { data: new Uint8Array(600_000) })
   slow.isStuck = true
   slow.takeFrames()
@@ -330,7 +333,8 @@ test('a session stays alive while its client reads a long reply, however slowly,
 
 test('a paused connection resumes as soon as another one closes and drops its requests', () => {
   const world = new TestReplica({ globalOutstandingLimit: 5 })
-  const [gone, other] = [world.connectedClient(), world.connectedClient()]
+  const gone = world.connectedClient()
+  const other = world.connectedClient()
   world.isDiskImmediate = false
   const reads = Array.from({ length: 10 }, () => readFrame(gone, '/'))
   gone.sendRaw(joined(createFrame(gone, '/gone'), ...reads))
@@ -343,7 +347,8 @@ test('a paused connection resumes as soon as another one closes and drops its re
 
 test('what waits on a connection that is closing does not count', () => {
   const world = new TestReplica({ globalOutstandingLimit: 5 })
-  const [closing, other] = [world.connectedClient(), world.connectedClient()]
+  const closing = world.connectedClient()
+  const other = world.connectedClient()
   // Its client reads nothing, so the close does not complete.
   closing.close = () => undefined
   world.isDiskImmediate = false

@@ -44,7 +44,8 @@ function flood({ fsyncMs, rttMs = 0, valueBytes = 10_000, hasLightClient = true 
   })
   for (const share of shares) send(share)
   const counts = shares.map(() => 0)
-  let [count, waitedMs] = [0, 0]
+  let count = 0
+  let waitedMs = 0
   while (clock.nowMs < 10_000) {
     const { share, sentMs, answeredMs } = writes.shift()!
     clock.nowMs = clock.wallMs = answeredMs

@@ -67,10 +67,8 @@ for (const [valueBytes, ratioMax] of [
   })
 
 test('a light load, or one whose changes are read, needs nothing from the log', () => {
-  const [light, read] = [
-    new JournalServer({ heavyBytesPerSecond: 2_000 }),
-    new JournalServer(heavy),
-  ]
+  const light = new JournalServer({ heavyBytesPerSecond: 2_000 })
+  const read = new JournalServer(heavy)
   read.journal.stopBorrowing()
   for (const server of [light, read])
     for (const [at, text] of texts.entries()) {

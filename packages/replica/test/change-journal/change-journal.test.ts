@@ -101,7 +101,9 @@ test('the end of a session deletes its ephemerals in one order, however the tree
 
 test('a change has the ACL of the parent or the earlier one of the node', () => {
   const server = new JournalServer()
-  const [parent, first, second] = [aclOf('parent'), aclOf('first'), aclOf('second')]
+  const parent = aclOf('parent')
+  const first = aclOf('first')
+  const second = aclOf('second')
   server.commit(create('/p', '', parent), create('/p/a', '', first), setAcl('/p/a', second))
   server.commit(set('/p/a', ''), remove('/p/a'))
   assert.deepEqual(
@@ -157,7 +159,8 @@ test('a deletion exactly at the retention boundary is delivered, with the value 
 })
 
 test('copied changes expire on time, and the oldest that remains has its previous value', () => {
-  const [server, copy] = [new JournalServer(), new JournalServer()]
+  const server = new JournalServer()
+  const copy = new JournalServer()
   const proposals = [create('/a', 'first'), set('/a', 'second'), set('/a', 'third', 2)].map(
     (body, at) => {
       server.wallMs = startMs + 3 * at * dayMs
@@ -256,7 +259,8 @@ test('the files and the memory stay within their limits', () => {
 })
 
 test('a position of another history is foreign, and a later one is ahead', () => {
-  const [server, other] = [new JournalServer(), new JournalServer()]
+  const server = new JournalServer()
+  const other = new JournalServer()
   const own = server.commit(create('/a', 'ours'), failed)
   assert.equal(server.journal.check(other.commit(create('/a', 'theirs'))), 'foreign')
   assert.equal(server.journal.check({ ...own, zxid: 3 }), 'ahead')
@@ -288,7 +292,8 @@ test('the files of a history whose log and snapshots are gone are removed', () =
 
 test('nothing is recorded over a fuzzy snapshot until the tree is exact', () => {
   const server = new JournalServer()
-  const [first, second] = [proposalOf(1, create('/a')), proposalOf(2, create('/b'))]
+  const first = proposalOf(1, create('/a'))
+  const second = proposalOf(2, create('/b'))
   const fuzzy = treeOf([first, second])
   Object.defineProperty(fuzzy, 'lastZxid', { value: 1 })
   server.test.replace(fuzzy)

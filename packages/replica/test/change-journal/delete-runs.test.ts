@@ -57,7 +57,8 @@ test('many small runs do not displace a large one', () => {
 })
 
 test('a run with too many ACLs keeps none', () => {
-  const [server, paths] = [new JournalServer(), subtree('/a', 20)]
+  const server = new JournalServer()
+  const paths = subtree('/a', 20)
   server.commit(...paths.map((it) => create(it, '', aclOf(it))), ...paths.toReversed().map(remove))
   assert.equal(server.journal.deleteRuns()[0].acls, undefined)
 })

@@ -5,7 +5,8 @@ import { DeletedTypes } from '../../src/change-journal/deleted-types.ts'
 import { create, JournalServer, proposalOf, remove } from './journal-fixture.ts'
 
 test('a chunk from an earlier release has types only for the deletions that this server recorded', (t) => {
-  const [earlier, server] = [new JournalServer({ chunkBytes: 2_000 }), new JournalServer()]
+  const earlier = new JournalServer({ chunkBytes: 2_000 })
+  const server = new JournalServer()
   const bodies = [create('/a'), create('/b'), remove('/a'), remove('/b')]
   server.journal.keepsGaps = true
   server.commit(...bodies.slice(0, 3))

@@ -65,7 +65,8 @@ function multiOf<T>(type: number, codec: Codec<T>): Codec<readonly T[]> {
 
 test('while a cold read is held, other clients are served and its own replies keep their order', () => {
   const { world, store, release } = coldServer((it) => createAll(it, ['/a', '/a/b', '/c']))
-  const [slow, other] = [world.connectedClient(), world.connectedClient()]
+  const slow = world.connectedClient()
+  const other = world.connectedClient()
   slow.sendRaw(
     joined(get(slow, '/a/b'), set(slow, '/a/b', 'new'), get(slow, '/a/b'), get(slow, '/c')),
   )
@@ -160,7 +161,8 @@ test('a multi, a multiRead and setWatches load all their paths ahead', () => {
 test('nodes stay cached until their write is applied and their read is answered, and no longer', () => {
   const { world, store, release } = coldServer((it) => createAll(it, ['/a', '/b', '/c']))
   const storage = world.tree.storage!
-  const [client, leaving] = [world.connectedClient(), world.connectedClient()]
+  const client = world.connectedClient()
+  const leaving = world.connectedClient()
   world.isDiskImmediate = false
   client.sendRaw(joined(set(client, '/a', 'new'), get(client, '/b')))
   leaving.sendRaw(get(leaving, '/c'))
@@ -183,10 +185,8 @@ test('a long child list is read in pages, and includes the changes made meanwhil
   release()
   const [lister, second, writer] = [1, 2, 3].map(() => world.connectedClient())
   // Children before and after the first page.
-  const [removed, added] = [
-    [paths[5], paths[2_900]],
-    ['/d/a', '/d/z'],
-  ]
+  const removed = [paths[5], paths[2_900]]
+  const added = ['/d/a', '/d/z']
   for (const path of [...removed, ...added, paths[6]]) exists(writer, path)
   const { scans } = world.tree.storage!.counters
   arrive(world, lister, list(lister, '/d'))
@@ -216,7 +216,8 @@ test('a long child list is read in pages, and includes the changes made meanwhil
 test('blocking reads stop at the budget of an iteration, and cached reads continue', () => {
   const { world, store, release } = coldServer((it) => createAll(it, ['/q', '/q/old']))
   release()
-  const [producer, other] = [world.connectedClient(), world.connectedClient()]
+  const producer = world.connectedClient()
+  const other = world.connectedClient()
   exists(producer, '/q')
   const request = { ...createDefaults, path: '/q/n', flags: 2 }
   const frames = Array.from({ length: 300 }, () =>
@@ -233,7 +234,8 @@ test('blocking reads stop at the budget of an iteration, and cached reads contin
 test('writes wait while the dirty set is full, and reads do not', () => {
   const { world, release } = coldServer((it) => createAll(it, ['/a']), {}, 2_000)
   release()
-  const [writer, reader] = [world.connectedClient(), world.connectedClient()]
+  const writer = world.connectedClient()
+  const reader = world.connectedClient()
   setData(writer, '/a', 'x'.repeat(5_000))
   writer.sendRaw(set(writer, '/a', 'next'))
   assert.deepEqual(writer.takeReplies(), [])
@@ -372,7 +374,8 @@ test('every truncation of a request is answered as it is in memory', () => {
 
 test('the held request of a closed connection does not keep the server busy', (t) => {
   const { world, store } = coldServer((it) => createAll(it, ['/a']))
-  const [closed, writer] = [world.connectedClient(), world.connectedClient()]
+  const closed = world.connectedClient()
+  const writer = world.connectedClient()
   closed.sendRaw(get(closed, '/a'))
   // Its socket stays open, and the write stays in flight.
   closed.connection.close()
@@ -416,7 +419,8 @@ test('a write and a stat do not read the long data of their node', () => {
 
 test('one large write that waits for its node does not also wait as a heavy writer', () => {
   const { world, store, release } = coldServer((it) => createAll(it, ['/a', '/b']), {}, 200_000)
-  const [heavy, light] = [world.connectedClient(), world.connectedClient()]
+  const heavy = world.connectedClient()
+  const light = world.connectedClient()
   heavy.sendRaw(set(heavy, '/a', 'x'.repeat(210_000)))
   release()
   assert.ok(world.tree.storage!.isFlushDue)
@@ -429,7 +433,8 @@ test('one large write that waits for its node does not also wait as a heavy writ
 
 test('without a store, only heavy writers wait while disk space is short', () => {
   const world = Object.assign(new TestReplica(), { isShortOfSpace: true })
-  const [heavy, light] = [world.connectedClient(), world.connectedClient()]
+  const heavy = world.connectedClient()
+  const light = world.connectedClient()
   heavy.sendRaw(joined(set(heavy, '/', 'x'.repeat(100_000)), set(heavy, '/', 'x')))
   light.sendRaw(set(light, '/', 'y'))
   assert.deepEqual([heavy.takeErrors(), light.takeErrors()], [[0], [0]])

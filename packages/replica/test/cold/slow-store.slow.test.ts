@@ -8,7 +8,8 @@ import { createAll, HeldStore, numbered } from './held-store.ts'
 
 const session = { timeOut: 40_000 }
 /** A flush is due after 17 of these values, and the cache is full after 17 more. */
-const [value, cacheBytes] = ['x'.repeat(32_000), 4 << 20]
+const value = 'x'.repeat(32_000)
+const cacheBytes = 4 << 20
 const paths = numbered('/n', 60)
 
 for (const consensus of ['zab', 'raft', 'paxos'] as const) {

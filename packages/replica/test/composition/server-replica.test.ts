@@ -143,7 +143,8 @@ for (const [name, endWait] of Object.entries(endsOfWait))
       server.endTurn()
     }
     completeSyncs()
-    const [first, second] = [server.connect(), server.connect()]
+    const first = server.connect()
+    const second = server.connect()
     completeSyncs()
     for (let round = 0; round < 40; round++) {
       const { lastZxid } = server.replica

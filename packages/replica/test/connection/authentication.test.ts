@@ -195,7 +195,8 @@ test('the super user may do everything; skipAcl lets everyone', () => {
   assert.equal(setData(client, '/zookeeper/config', '').err, ErrorCode.Ok)
 
   const lax = new TestReplica({ skipAcl: true })
-  const [first, second] = [lax.connectedClient(), lax.connectedClient()]
+  const first = lax.connectedClient()
+  const second = lax.connectedClient()
   authenticate(first, 'bob:secret')
   create(first, '/a', { acl: bobs })
   assert.equal(setData(second, '/a', 'x').err, ErrorCode.Ok)

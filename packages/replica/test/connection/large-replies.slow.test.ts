@@ -196,7 +196,8 @@ for (const [name, round] of [
 
 test('a slow reader keeps its session while it reads, and a stalled one expires', () => {
   const world = worldWithLongList()
-  const [slow, stalled] = [askForList(world), askForList(world)]
+  const slow = askForList(world)
+  const stalled = askForList(world)
   for (let second = 0; second < 60; second++) {
     slow.queuedBytes -= 1_000
     world.advance(1_000)
@@ -206,7 +207,8 @@ test('a slow reader keeps its session while it reads, and a stalled one expires'
 
 test('at the total limit, a stalled client is disconnected before one that reads', () => {
   const world = worldWithLongList()
-  const [stalled, reading] = [askForList(world), askForList(world)]
+  const stalled = askForList(world)
+  const reading = askForList(world)
   stalled.queuedBytes -= 20_000
   world.advance(1_000)
   reading.queuedBytes -= 1_000
@@ -237,7 +239,8 @@ test('one reply may exceed the total limit, but only one', () => {
 
 test('events for a client that does not read its large reply are still bounded', () => {
   const world = worldWithLongList()
-  const [client, writer] = [world.connectedClient(), world.connectedClient()]
+  const client = world.connectedClient()
+  const writer = world.connectedClient()
   client.ask(OpCode.addWatch, addWatchRequest, { path: '/pile', mode: 1 })
   client.isStuck = true
   client.sendRaw(listFrame(client))

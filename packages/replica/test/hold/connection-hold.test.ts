@@ -325,7 +325,8 @@ test('a held client may read its backlog before the new term has taken over its 
 test('a later epoch resumes a connection at once, whatever the previous owner tried meanwhile', () => {
   const { world, client } = scene(2)
   const server = world.servers[1]
-  const [moved, closed] = [server.reconnect(client), server.connectedClient()]
+  const moved = server.reconnect(client)
+  const closed = server.connectedClient()
   world.isCommitting = false
   sendCreate(client, '/refused')
   closed.connection.close()

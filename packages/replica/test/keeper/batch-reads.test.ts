@@ -61,7 +61,8 @@ test('a block of a KeeperMap table with rows of 1 KB is answered', () => {
 test('the incomplete batches of all connections are bounded together', () => {
   const batches = new BatchReads({ juteMaxBuffer, totalBytesMax: 1_000 })
   const arrived = { bytes: batch(sample('memory').client, 60), start: 0, end: 600 }
-  const [first, second] = [{ keptLength: 600 }, { keptLength: 600 }]
+  const first = { keptLength: 600 }
+  const second = { keptLength: 600 }
   assert.equal(batches.problemOf(first, arrived), undefined)
   assert.match(batches.problemOf(second, arrived)!, /all clients/)
   batches.forget(second)

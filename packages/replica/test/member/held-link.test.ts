@@ -38,7 +38,8 @@ for (const asked of ['leader', 'follower'] as const)
   for (const removed of ['leader', 'third'] as const)
     test(`the ${asked} says that the ${removed} is removed when that is on its disk`, () => {
       const { world, ...machines } = established()
-      const [client, other] = [machines[asked].connectedClient(), machines[asked].connectedClient()]
+      const client = machines[asked].connectedClient()
+      const other = machines[asked].connectedClient()
       const release = holdFiles(machines[asked])
       remove(client, machines[removed])
       // Longer than syncLimit.

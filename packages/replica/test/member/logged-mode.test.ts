@@ -15,7 +15,8 @@ import { MemberWorld } from './member-world.ts'
 function mixed(consensus: ConsensusName, storedIds: readonly number[] = []) {
   const replica = { superDigest: digestId('super:secret') }
   const world = new MemberWorld(3, { consensus, replica, storedIds })
-  const [able, old] = [world.machines.slice(0, 2), world.machines[2]]
+  const able = world.machines.slice(0, 2)
+  const old = world.machines[2]
   old.crash()
   const leader = world.establish()
   const superuser = () => {

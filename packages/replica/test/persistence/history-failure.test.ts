@@ -65,7 +65,8 @@ function failsAt(
   if (name !== 'start' && name !== 'conversion') history.start(() => {})
   while (steps.length > 0) steps.shift()!()
   machine.held = steps
-  let [left, doneCount] = [step, 0]
+  let left = step
+  let doneCount = 0
   if (cause === 'store')
     machine.fault = (operation) =>
       operation !== 'get' && operation !== 'scan' && left-- === 0

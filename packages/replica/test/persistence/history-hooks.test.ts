@@ -82,7 +82,8 @@ for (const kind of ['memory', 'stored', 'diskless'] as const)
     expect('tailTruncated done', 'done')
     history.openImage((image) => image.close())
     expect('imageOpening', '')
-    const [receiver, stream] = [history.receiveState(all[3].zxid), streamOf(treeOf(all))]
+    const receiver = history.receiveState(all[3].zxid)
+    const stream = streamOf(treeOf(all))
     receiver.push(stream, 0, stream.length)
     receiver.install(done)
     expect(

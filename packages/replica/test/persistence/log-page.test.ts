@@ -21,7 +21,8 @@ function sumOfHeader(_seed: number, bytes: Uint8Array, start: number): number {
 
 /** A log that has the zxids 3 to 9. */
 function filesOf({ time = 0, dataBytes = 1, rolls = false, paddingBytes = 0 }) {
-  const [disk, platform] = [new MemoryDisk(), { ...purePlatform, adler32: sumOfHeader }]
+  const disk = new MemoryDisk()
+  const platform = { ...purePlatform, adler32: sumOfHeader }
   disk.makeDirectory('/log')
   const writer = new TxnLog(disk, '/log', { platform })
   for (let zxid = 3; zxid <= 9; zxid++) {

@@ -10,7 +10,8 @@ const spare = `${folder}/acceptedEpoch.next.tmp`
 
 /** A member in epoch 9, whose next epoch is one digit longer. */
 function memberOf(options: MemoryDiskOptions = {}, disk = new MemoryDisk(options)) {
-  const [time, backgroundDisk] = [new VirtualTime(), new DeferredDisk(disk)]
+  const time = new VirtualTime()
+  const backgroundDisk = new DeferredDisk(disk)
   const { history } = started(disk, { backgroundDisk, after: (ms, run) => time.after(ms, run) })
   for (const name of ['acceptedEpoch', 'currentEpoch'] as const)
     history.writeEpoch(name, 9, () => {})

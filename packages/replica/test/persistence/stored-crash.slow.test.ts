@@ -95,7 +95,8 @@ describe('a crash at every step', () => {
   it('of a copy of files leaves the old state or the new one', () => {
     // The second has the zxid of one of the receiver's checkpoints.
     for (const received of [proposals(1, range(1, 6), 'b'), all.slice(0, 4)]) {
-      const [stream, state] = [filesOf(received), stateOf(treeOf(received))]
+      const stream = filesOf(received)
+      const state = stateOf(treeOf(received))
       atEveryStep((machine) => {
         const test = fill(machine)
         return () =>

@@ -124,7 +124,8 @@ test('a ping after a write is answered after it', () => {
 
 test('reads of other sessions do not wait, and see nothing that is not on disk', () => {
   const world = new TestReplica()
-  const [writer, reader] = [world.connectedClient(), world.connectedClient()]
+  const writer = world.connectedClient()
+  const reader = world.connectedClient()
   world.isDiskImmediate = false
   sendCreate(writer, '/a')
   assert.equal(exists(reader, '/a').err, ErrorCode.NoNode)
@@ -167,7 +168,8 @@ test('one fsync covers all writes that have arrived by then', () => {
 
 test('a connection with too many writes in flight is not read until there are fewer', () => {
   const world = new TestReplica({ globalOutstandingLimit: 5 })
-  const [busy, idle] = [world.connectedClient(), world.connectedClient()]
+  const busy = world.connectedClient()
+  const idle = world.connectedClient()
   world.isDiskImmediate = false
   for (let i = 0; i < 7; i++) sendCreate(busy, `/n${i}`)
   assert.equal(busy.isPaused, true)
@@ -192,7 +194,8 @@ test('reads that wait for a write are bounded as well', () => {
 
 test('a client that does not read its replies is first paused, then disconnected', () => {
   const world = new TestReplica({ queuedReplyBytesMax: 1_000, queuedBytesMax: 20_000 })
-  const [slow, writer] = [world.connectedClient(), world.connectedClient()]
+  const slow = world.connectedClient()
+  const writer = world.connectedClient()
   create(writer, '/a')
   slow.ask(OpCode.addWatch, addWatchRequest, { path: '/a', mode: 0 })
   slow.isStuck = true
@@ -314,7 +317,8 @@ test('a paused connection resumes when its client reads again', () => {
 
 test('a connection that closes with writes in flight does not affect others', () => {
   const world = new TestReplica({ globalOutstandingLimit: 4 })
-  const [gone, other] = [world.connectedClient(), world.connectedClient()]
+  const gone = world.connectedClient()
+  const other = world.connectedClient()
   world.isDiskImmediate = false
   for (let i = 0; i < 5; i++) sendCreate(gone, `/n${i}`)
   sendExists(gone, '/n4')

@@ -20,7 +20,8 @@ test('a read that waited too long for a write is refused, and leaves no watch', 
   const world = new TestReplica({ throttledOpWaitMs: 100 })
   const client = world.connectedClient()
   world.isDiskImmediate = false
-  const [write, early] = [sendCreate(client, '/a'), sendExists(client, '/a', true)]
+  const write = sendCreate(client, '/a')
+  const early = sendExists(client, '/a', true)
   world.advance(1)
   const late = sendExists(client, '/a', true)
   world.advance(100)
@@ -87,7 +88,8 @@ test('the waiting time of a throttled write counts from its arrival', () => {
 
 test('a refused write is answered after the writes before it', () => {
   const world = new TestReplica({ throttledOpWaitMs: 100, requestThrottleMaxRequests: 2 })
-  const [client, other] = [world.connectedClient(), world.connectedClient()]
+  const client = world.connectedClient()
+  const other = world.connectedClient()
   world.isDiskImmediate = false
   client.sendRaw(joined(createFrame(client, '/a'), createFrame(client, '/b')))
   other.sendRaw(joined(createFrame(other, '/o1'), createFrame(other, '/o2')))
@@ -114,7 +116,8 @@ test('without a limit nothing is refused for having waited', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   world.isDiskImmediate = false
-  const [write, read] = [sendCreate(client, '/a'), sendExists(client, '/a', true)]
+  const write = sendCreate(client, '/a')
+  const read = sendExists(client, '/a', true)
   world.advance(3_000)
   world.completeSync()
   assert.deepEqual(client.takeXidsAndErrors(), [

@@ -95,7 +95,8 @@ for (const isDiskFull of [true, false])
     const world = new EnginelessEnsemble()
     world.isolate(world.servers[1])
     const server = isDiskFull ? full : world.servers[1]
-    const [client, closed] = [server.client(), server.client()]
+    const client = server.client()
+    const closed = server.client()
     for (const it of [client, closed]) it.connect({ readOnly: true })
     client.connection.capabilities = Capability.outcomes | Capability.linearizableReads
     assert.deepEqual([closeSession(closed).err, closed.isClosed], [ErrorCode.Ok, true])

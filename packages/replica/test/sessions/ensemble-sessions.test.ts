@@ -62,7 +62,8 @@ test('a session that moves leaves its old server: a write there closes the conne
 test('a server that learns that a session has moved closes its connection, and sends no result of its writes', () => {
   const world = new EnginelessEnsemble()
   const [, observer] = world.servers
-  const [old, other] = [observer.connectedClient(), observer.connectedClient()]
+  const old = observer.connectedClient()
+  const other = observer.connectedClient()
   world.isLeaderHeard = false
   // Like the delete of the root that an observer master sends in place of a write.
   old.send(OpCode.delete, pathVersionRequest, { path: '/', version: -1 })

@@ -79,7 +79,8 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
   test(`a local session of a ${role} reconnects with a new timeout, which cannot undo its end`, () => {
     const world = new EnginelessEnsemble({ localSessionsEnabled: true })
     const server = world.servers[at]
-    const [short, ended] = [server.connectedClient(), server.connectedClient()]
+    const short = server.connectedClient()
+    const ended = server.connectedClient()
     server.service.authority.endSession!(ended.connection.sessionId)
     const clients = [short, ended].map((it) => server.reconnect(it, { timeOut: 4_000 }))
     world.advance(1_000, 5)

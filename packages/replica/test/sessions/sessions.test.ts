@@ -193,7 +193,8 @@ test('a client that is gone before its session exists leaves one that expires', 
 
 test('any request keeps a session alive, and silence expires it within a tick after its timeout', () => {
   const world = new TestReplica()
-  const [quiet, lively] = [world.client(), world.client()]
+  const quiet = world.client()
+  const lively = world.client()
   for (const client of [quiet, lively]) client.connect({ timeOut: 4_000 })
   for (let i = 0; i < 3; i++) {
     world.advance(1_300)

@@ -111,7 +111,8 @@ test('a client that has missed too many events is disconnected when access retur
 test('a client that could not set a watch after a reconnect is disconnected when it can', () => {
   const { world, connect, allow } = scene()
   const { sessionId, passwd } = world.client().connect()
-  const [resumed, fresh] = [world.client(), connect()]
+  const resumed = world.client()
+  const fresh = connect()
   resumed.connect({ sessionId, passwd })
   for (const client of [resumed, fresh]) {
     logIn(client)

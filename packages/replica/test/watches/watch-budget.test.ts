@@ -40,8 +40,11 @@ for (const [name, watch] of Object.entries(watchers))
   test(`${name}: a watch on one long path too many is refused until memory is free`, () => {
     const bytes = name === 'persistent' ? 2_000 : 1_000
     const world = new TestReplica({ longWatchPathBytesMax: bytes })
-    const [first, second] = [world.connectedClient(), world.connectedClient()]
-    const [a, b, ordinary] = [longPath('a'), longPath('b'), '/'.padEnd(1_024, 'x')]
+    const first = world.connectedClient()
+    const second = world.connectedClient()
+    const a = longPath('a')
+    const b = longPath('b')
+    const ordinary = '/'.padEnd(1_024, 'x')
     for (const path of [a, b, ordinary]) create(first, path)
     assert.equal(watch(first, a), ErrorCode.Ok)
     assert.equal(watch(first, a), ErrorCode.Ok, 'the path is stored once')
@@ -61,7 +64,8 @@ for (const [name, watch] of Object.entries(watchers))
 
 test('a watch that fires frees its memory, and a refused one never fires', () => {
   const world = new TestReplica({ longWatchPathBytesMax: 1_000 })
-  const [watcher, writer] = [world.connectedClient(), world.connectedClient()]
+  const watcher = world.connectedClient()
+  const writer = world.connectedClient()
   assert.equal(exists(watcher, longPath('a'), true).err, ErrorCode.NoNode)
   assert.equal(exists(watcher, longPath('b'), true).err, ErrorCode.SystemError)
   for (const name of ['a', 'b']) create(writer, longPath(name))

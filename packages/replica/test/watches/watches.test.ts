@@ -80,10 +80,8 @@ test('persistent watches stay, and recursive ones fire for all descendants but n
     }
     remove(writer, path)
   }
-  const [p, r] = [
-    ['4 /p', '3 /p', '4 /p'],
-    ['1 /r/x', '3 /r/x', '3 /r', '2 /r/x'],
-  ]
+  const p = ['4 /p', '3 /p', '4 /p']
+  const r = ['1 /r/x', '3 /r/x', '3 /r', '2 /r/x']
   assert.deepEqual(takeEvents(watcher), [...p, ...p, '2 /p', ...r, ...r, '2 /r'])
 })
 
@@ -138,7 +136,8 @@ test('setACL, failed writes and reads fire no watch, and only a successful read 
 
 test('a client that may not read a node gets no event, and still loses its one-shot watch', () => {
   const world = new TestReplica()
-  const [stranger, owner] = [world.connectedClient(), world.connectedClient()]
+  const stranger = world.connectedClient()
+  const owner = world.connectedClient()
   authenticate(owner, 'bob:secret')
   create(owner, '/a')
   for (const client of [stranger, owner]) {

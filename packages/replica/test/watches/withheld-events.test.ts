@@ -35,7 +35,8 @@ const missed = {
 
 /** Everything but `/same` has changed since the zxid that `restore` sends. */
 function protectedTree(world = new TestReplica()) {
-  const [owner, client] = [world.connectedClient(), world.connectedClient()]
+  const owner = world.connectedClient()
+  const client = world.connectedClient()
   authenticate(owner, 'alice:secret')
   create(owner, '/same', { acl })
   const relativeZxid = world.replica.lastZxid

@@ -142,7 +142,8 @@ describe('accepting a peer', () => {
   for (const port of ['election', 'quorum', 'observer-master'] as const)
     it(`hides the handshake from both engines on the ${port} port, however it is split`, async () => {
       for (const chunkLength of [1, 7, 4_096]) {
-        const [dialled, accepted] = [new Member().dial(port), new Member().accept(port)]
+        const dialled = new Member().dial(port)
+        const accepted = new Member().accept(port)
         await converse(dialled, accepted, chunkLength)
         await accepted.feed(payload)
         await dialled.feed(payload)
@@ -152,8 +153,10 @@ describe('accepting a peer', () => {
     })
 
   it('refuses a wrong password, and both servers say so', async () => {
-    const [client, server] = [new Member({}, 'guess'), new Member()]
-    const [dialled, accepted] = [client.dial('election'), server.accept('election')]
+    const client = new Member({}, 'guess')
+    const server = new Member()
+    const dialled = client.dial('election')
+    const accepted = server.accept('election')
     await converse(dialled, accepted)
     assertRefused(server, accepted, /claims to be server 1 .* password is wrong/)
     assert.deepEqual([dialled.engineInput, dialled.failures.length], [undefined, 1])
@@ -209,7 +212,8 @@ describe('accepting a peer', () => {
   it('closes a stalled handshake at the deadline, and a silent connection without a warning', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] })
     const server = new Member()
-    const [stalled, silent] = [server.accept(), server.accept()]
+    const stalled = server.accept()
+    const silent = server.accept()
     await stalled.feed(start)
     t.mock.timers.tick(timeoutMs)
     await settled()
@@ -279,7 +283,8 @@ describe('accepting a peer while SASL is optional', () => {
   it('passes on an initial message that is followed by a close or by silence', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] })
     const server = new Member({ isRequiredOfPeers: false })
-    const [closing, quiet] = [server.accept('election'), server.accept('election')]
+    const closing = server.accept('election')
+    const quiet = server.accept('election')
     await closing.feed(hello)
     await quiet.feed(hello)
     closing.listener.closed('the peer closed the connection')

@@ -109,7 +109,8 @@ describe('the DIGEST-MD5 server', () => {
 
 describe('the DIGEST-MD5 client of a peer', () => {
   it('completes only after the server has proved that it knows the password', async () => {
-    const [client, server] = [newClient(), new DigestMd5Server(passwords, service)]
+    const client = newClient()
+    const server = new DigestMd5Server(passwords, service)
     const challenge = server.evaluate((await client.evaluate(empty))!).token!
     const last = server.evaluate((await client.evaluate(challenge))!)
     assert.equal(last.isComplete && last.authorizationId, 'jürgen')

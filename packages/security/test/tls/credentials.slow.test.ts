@@ -136,7 +136,8 @@ describe('opening TLS credentials', { timeout }, () => {
   })
 
   it('reads TRUSTED CERTIFICATE blocks, and warns about those that exclude a role', async (t) => {
-    const [serverAuth, clientAuth] = ['06082b06010505070301', '06082b06010505070302']
+    const serverAuth = '06082b06010505070301'
+    const clientAuth = '06082b06010505070302'
     for (const [settings, verdict, warning] of [
       ['', /^accepted/, /^$/],
       [`30163014${clientAuth}${serverAuth}`, /^accepted/, /^$/],

@@ -23,7 +23,8 @@ import {
 import { handshake, storeOf, Stores } from './credentials-fixture.ts'
 
 const host = '127.0.0.1'
-const [old, renewed] = [await bare('CA'), await bare('CA')]
+const old = await bare('CA')
+const renewed = await bare('CA')
 
 /** The peer's key and chain, and the certificates to trust. */
 type Scene = readonly [peer: IssuedCertificate, trusted: string]
@@ -201,7 +202,8 @@ describe('two CAs with one name', { timeout: 60_000 }, () => {
   })
 
   it('do not exempt a client from proving that it has the key', async (t) => {
-    const [handshakeRecord, certificateVerify] = [22, 15]
+    const handshakeRecord = 22
+    const certificateVerify = 15
     const verdict = await verdictOnClient(
       t,
       await leafWith({}),
@@ -216,7 +218,8 @@ describe('two CAs with one name', { timeout: 60_000 }, () => {
 
   it('each have their own revocation list', async (t) => {
     const clients = [chain(await bare('a', old)), chain(await bare('a', renewed))]
-    const [oldList, renewedList] = [await bareList(old, false), await bareList(renewed, false)]
+    const oldList = await bareList(old, false)
+    const renewedList = await bareList(renewed, false)
     for (const [lists, ...verdicts] of [
       [oldList + renewedList, /^accepted/, /^accepted/],
       [oldList + (await bareList(renewed, true)), /^accepted/, /is revoked/],

@@ -149,7 +149,8 @@ export class BackupDirectory {
   }
 
   async #removeAbandoned(history: string): Promise<void> {
-    const [medium, parent] = [this.#medium, `${this.#directory}/${history}`]
+    const medium = this.#medium
+    const parent = `${this.#directory}/${history}`
     for (const name of await medium.list(parent)) {
       const path = `${parent}/${name}`
       if (!backupFolderPattern.test(name)) continue

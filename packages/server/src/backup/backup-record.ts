@@ -122,7 +122,8 @@ export class BackupRecord {
 
   /** Takes in another member's record. The newer of two histories wins. */
   merge(value: unknown, epoch: number): void {
-    const [own, other] = [this.#current, recordOf(value)]
+    const own = this.#current
+    const other = recordOf(value)
     if (other === undefined || !isOfEpoch(other, epoch)) return
     if (own !== undefined && own.history >= other.history) return this.#add(other)
     this.#current = { ...other, epoch }

@@ -101,7 +101,9 @@ export class BackupSchedule implements ScheduledBackups {
     })
     this.#record = new BackupRecord(parts.snapshots.disk, dataDir)
     this.#peers = new BackupPeers(ensemble, () => driver.replica.inspection.apacheLeaderId)
-    const [record, peers, directory] = [this.#record, this.#peers, this.#directory]
+    const record = this.#record
+    const peers = this.#peers
+    const directory = this.#directory
     this.#lineage = new BackupLineage(record, this.#source)
     this.#volume = new BackupVolume({ settings, record, peers, directory })
   }

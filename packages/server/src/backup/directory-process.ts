@@ -55,7 +55,8 @@ export class DirectoryProcess {
   ): Promise<Awaited<ReturnType<BackupDirectory[Name]>>> {
     if (this.#stuck !== undefined) throw this.#error('it still does not respond')
     const child = (this.#child ??= this.#start())
-    const [id, call] = [++this.#lastId, Promise.withResolvers<unknown>()]
+    const id = ++this.#lastId
+    const call = Promise.withResolvers<unknown>()
     this.#callsById.set(id, call)
     // A child that could not be started has no channel, and reports an error next.
     if (child.connected) child.send({ id, name, args } satisfies DirectoryCall)

@@ -66,7 +66,10 @@ export async function surveySessions(
   const ids = BigUint64Array.from(known, (it) => it.sessionId).filter((id) => id > after)
   const sessions: SurveyedSession[] = []
   let listing: EphemeralListing | undefined
-  let [bytes, sliceCount, sliceEndMs, isLast] = [0, 0, 0, true]
+  let bytes = 0
+  let sliceCount = 0
+  let sliceEndMs = 0
+  let isLast = true
   const pause = async (): Promise<void> => {
     await yieldToLoop()
     sliceCount++

@@ -56,7 +56,8 @@ export class LoadHistory {
   }
 
   #record(before: Counts, now: Counts, time: number): void {
-    const [inspection, metrics] = [this.#inspection, this.#metrics]
+    const inspection = this.#inspection
+    const metrics = this.#metrics
     const view = inspection.isServing ? inspection.view() : undefined
     const perSecond = (count: number): number =>
       Math.round((count * 10_000) / Math.max(1, now.atMs - before.atMs)) / 10

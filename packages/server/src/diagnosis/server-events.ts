@@ -116,7 +116,8 @@ export class ServerEvents {
 
   /** Records nothing if the members are the same. */
   membershipChanged(before: Membership, after: Membership, atMs: number): void {
-    const [was, is] = [before.memberById, after.memberById]
+    const was = before.memberById
+    const is = after.memberById
     const added = [...is.keys()].filter((id) => !was.has(id))
     const removed = [...was.keys()].filter((id) => !is.has(id))
     const changed = [...is.keys()].filter(

@@ -40,7 +40,8 @@ export async function forgetHistory(
     return { code: 'BadArguments', message: 'The path must be valid, and outside /zookeeper.' }
   const { operations, config, log, signal } = parts
   signal.throwIfAborted()
-  const [ip, users] = [client.link.remoteAddress, replica.auditUsersOf(client.identities)]
+  const ip = client.link.remoteAddress
+  const users = replica.auditUsersOf(client.identities)
   const session = formatSessionId(client.sessionId)
   const zk = agentClient(operations)
   using _ = addAbortListener(signal, () => void zk.close({ deadlineMs: 0 }).catch(() => {}))

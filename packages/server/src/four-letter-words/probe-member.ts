@@ -119,11 +119,9 @@ export function parseSrvr(text: string): MemberProbe {
   const role = field(/^Mode: (standalone|leader|follower|observer|read-only)\r?$/m)
   const zxid = field(/^Zxid: 0x([\da-f]{1,16})\r?$/m)
   const version = field(/^Zookeeper version: ([^,\r\n]{1,100})/m)
-  const [nodeCount, connectionCount, outstandingCount] = [
-    field(/^Node count: (\d{1,15})\r?$/m),
-    field(/^Connections: (\d{1,15})\r?$/m),
-    field(/^Outstanding: (-?\d{1,15})\r?$/m),
-  ]
+  const nodeCount = field(/^Node count: (\d{1,15})\r?$/m)
+  const connectionCount = field(/^Connections: (\d{1,15})\r?$/m)
+  const outstandingCount = field(/^Outstanding: (-?\d{1,15})\r?$/m)
   if (!role || !zxid || !version || !nodeCount || !connectionCount || !outstandingCount)
     return { state: 'unreachable', reason: 'the answer is not from a ZooKeeper client port' }
   // A read-only server without the READ-ONLY banner is a standalone server with a full disk.

@@ -248,7 +248,10 @@ export class DiskFullSupervisor implements RunningServer {
     const needsDisk = isStoredMode(config) || config.partitions !== undefined
     this.#report('error', 'DISK_FULL', needsDisk ? diskFullWithoutService : messages.diskFull)
     if (performance.now() - this.#resumedAtMs < backOffWindowMs) this.#backOff()
-    else [this.#checkIntervalMs, this.#room] = [checkIntervalMs, undefined]
+    else {
+      this.#checkIntervalMs = checkIntervalMs
+      this.#room = undefined
+    }
     const problems = this.#server.operations?.inspection.health.dataProblems ?? []
     const stopped = { config, machine: machineOf(this.#options), log: this.#log, problems }
     for (;;) {

@@ -5,7 +5,9 @@
 import { close, open, read } from 'node:fs'
 import { promisify } from 'node:util'
 
-const [openFile, readAt, closeFile] = [promisify(open), promisify(read), promisify(close)]
+const openFile = promisify(open)
+const readAt = promisify(read)
+const closeFile = promisify(close)
 
 /** Calls must not overlap. */
 export class KernelFiles {

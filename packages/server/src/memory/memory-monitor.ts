@@ -16,13 +16,23 @@ import { refreshMemoryLimit } from './memory-limit.ts'
 import { type MemoryGauge, processMemory } from './process-memory.ts'
 import { type MemoryLevel, SharedPressure } from './shared-pressure.ts'
 
-/** Shares of the heap limit. Resident memory is scaled so that `MemoryBudget.loadBytes` is `fullShare`. */
-const [lowShare, fullShare, urgentShare] = [0.8, 0.9, 0.95]
-/** The levels end below these. The remedies load the admin application, which takes a part of what they free. */
-const [lowEndShare, fullEndShare] = [0.75, 0.88]
+// Shares of the heap limit. Resident memory is scaled so that `MemoryBudget.loadBytes` is `fullShare`.
+/** From here the monitor reclaims memory, and warns if that does not help. */
+const lowShare = 0.8
+/** From here, after a reclaim, the server refuses new load. */
+const fullShare = 0.9
+/** From here the server refuses new load without waiting for a reclaim. */
+const urgentShare = 0.95
+/** The level `low` ends below this share, so that it does not flap. */
+const lowEndShare = 0.75
+/** The level `full` ends soon, because the remedies load the admin application, which takes a part of what they free. */
+const fullEndShare = 0.88
 /** The next sample is taken before this rate of growth could fill the memory. */
 const growthBytesPerMs = 500_000
-const [sampleMsMin, sampleMsMax] = [20, 1_000]
+/** Limits the cost of sampling near the budget. */
+const sampleMsMin = 20
+/** An idle server wakes only this often. */
+const sampleMsMax = 1_000
 /** Unless the memory has grown by `reclaimGrowthShare`, a reclaim waits this many times as long as the last one took. */
 const reclaimPauseFactors = { low: 200, full: 10 }
 const reclaimGrowthShare = 0.025

@@ -30,7 +30,8 @@ export function totalSizes(
   replicas: readonly [Directories, ...Directories[]],
   storeBytes: number,
 ): DirectorySizes {
-  let [dataBytes, logBytes] = [storeBytes, 0]
+  let dataBytes = storeBytes
+  let logBytes = 0
   for (const { dataDir, dataLogDir } of replicas) {
     const directories = { data: versionDirectory(dataDir), log: versionDirectory(dataLogDir) }
     const sizes = directorySizes(disk, directories)

@@ -146,6 +146,7 @@ function addByName(a: Figures, b: Figures): Record<string, number> {
 
 function addSummaries(a: SummaryView, b: SummaryView): SummaryView {
   if (a.count === 0 || b.count === 0) return a.count === 0 ? b : a
-  const [min, max] = [Math.min(a.min, b.min), Math.max(a.max, b.max)]
+  const min = Math.min(a.min, b.min)
+  const max = Math.max(a.max, b.max)
   return { count: a.count + b.count, sum: a.sum + b.sum, min, max }
 }

@@ -12,16 +12,27 @@ const modulus = 65_521
 const vectorBytes = 16
 /** The largest block whose weighted sum stays below 2^31. */
 const blockBytesMax = 4_096
-/** Offsets in the routine's memory. */
-const [sumsAt, weightedAt, factorsAt, blockEnd] = [0, 16, 32, 2 * blockBytesMax]
+// Offsets in the routine's memory.
+const sumsAt = 0
+const weightedAt = 16
+const factorsAt = 32
+const blockEnd = 2 * blockBytesMax
 /** Three vectors, loaded from memory. As constants in the code they would be rebuilt in every iteration. */
 const factors = [1, 1, 1, 1, 1, 1, 1, 1, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1]
 
 /** Sums the vectors from its argument up to {@link blockEnd}, in four lanes. */
 function compileSums(): wasm.Routine {
   const { get, set, i32, i32x4Add: add, i32x4Dot: dot } = wasm
-  const [at, low, high, sums, earlierSums, weighted] = [0, 1, 2, 3, 4, 5]
-  const [ones, lowWeights, highWeights] = [6, 7, 8]
+  // The indexes of the routine's locals. The first is its argument.
+  const at = 0
+  const low = 1
+  const high = 2
+  const sums = 3
+  const earlierSums = 4
+  const weighted = 5
+  const ones = 6
+  const lowWeights = 7
+  const highWeights = 8
   const round = [
     set(low, wasm.i16x8OfLowBytes(wasm.v128Load(get(at)))),
     set(high, wasm.i16x8OfHighBytes(wasm.v128Load(get(at)))),

@@ -25,8 +25,12 @@ export const vectorCrcBytesMin: number = remainderBytes + 1
 /** Its argument is the start of the block. It continues the CRC's register at {@link crcAt}. */
 function compileCrc(): wasm.Routine {
   const { get, set, i32, i32Add: add, i32Xor: xor, i32Load: load } = wasm
+  // The indexes of the routine's locals. The first is its argument.
+  const start = 0
   // `at` is always `remainderBytes` before the current vector, because the offset of a load cannot be negative.
-  const [start, at, crc, zeros] = [0, 1, 2, 3]
+  const at = 1
+  const crc = 2
+  const zeros = 3
   const until = (end: wasm.Code, ...body: wasm.Code[]): wasm.Code =>
     wasm.doWhile([...body, set(at, add(get(at), i32(vectorBytes)))], wasm.i32IsLess(get(at), end))
   const divided = [0, ...distances]

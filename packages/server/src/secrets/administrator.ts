@@ -67,7 +67,8 @@ export class Administrator implements AdminPasswordStore {
 
   /** Checks the file's content for a reload. There is no `apply` if the password is the same. @throws ServerError SECURITY_UNUSABLE */
   plan(bytes: Uint8Array): { readonly warnings: readonly string[]; readonly apply?: () => void } {
-    const [text, path] = [decodeConfigText(bytes), this.path!]
+    const text = decodeConfigText(bytes)
+    const path = this.path!
     const { password, warnings } = parse(text, path)
     if (password === this.#password) return { warnings }
     // The start of a password, or the zeros that a crash leaves, would be easy to guess.

@@ -17,7 +17,8 @@ import type { ReplicaDriver } from '../replica-driver.ts'
 import type { Administrator } from './administrator.ts'
 import { readSecretFile } from './secret-file.ts'
 
-const [passwordKey, jaasKey] = ['quorate.adminPasswordFile', 'java.security.auth.login.config']
+const passwordKey = 'quorate.adminPasswordFile'
+const jaasKey = 'java.security.auth.login.config'
 
 export class LiveSecrets {
   readonly administrator: Administrator
@@ -58,7 +59,8 @@ export class LiveSecrets {
     read: SecretContents,
     settings: ConfigChanges,
   ): ConfigChanges & { readonly apply: () => void } {
-    const [applied, needsRestart] = [[...settings.applied], [...settings.needsRestart]]
+    const applied = [...settings.applied]
+    const needsRestart = [...settings.needsRestart]
     const bytesOf = (
       key: string,
       path: string | undefined,

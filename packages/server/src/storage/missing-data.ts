@@ -79,7 +79,8 @@ export function checkDataPlace(config: ServerConfig): void {
 
 function misplacementOf(config: ServerConfig): string | undefined {
   const disk = blockingDisk()
-  const [dataDir, dataLogDir] = [resolve(config.dataDir), resolve(config.dataLogDir)]
+  const dataDir = resolve(config.dataDir)
+  const dataLogDir = resolve(config.dataLogDir)
   const own = versionDirectory(dataDir)
   try {
     const found = findingsIn(disk, { dataDir, dataLogDir })

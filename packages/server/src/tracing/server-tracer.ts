@@ -65,7 +65,10 @@ export class ServerTracer implements RequestTracer {
       this.#unflushedByClient.set(client, [...(this.#unflushedByClient.get(client) ?? []), timing])
     if (!isSlow) return
     if (zxid !== undefined) this.txns.slowZxid = zxid
-    if (slowMs > this.#slowestMs) [this.#slowest, this.#slowestMs] = [timing, slowMs]
+    if (slowMs > this.#slowestMs) {
+      this.#slowest = timing
+      this.#slowestMs = slowMs
+    }
     if (rank < (this.#lowest?.rank ?? Infinity)) this.#lowest = timing
   }
 
@@ -80,7 +83,8 @@ export class ServerTracer implements RequestTracer {
    * that of the slowest, unless the rate limit makes the other servers leave that one out.
    */
   cite(isLogged: boolean): string | undefined {
-    const [slowest, lowest] = [this.#slowest, this.#lowest]
+    const slowest = this.#slowest
+    const lowest = this.#lowest
     this.#slowest = this.#lowest = undefined
     this.#slowestMs = 0
     if (!isLogged || slowest === undefined || lowest === undefined) return undefined

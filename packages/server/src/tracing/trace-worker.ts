@@ -61,7 +61,9 @@ function record(tree: SpanTree, parent: SpanContext, isRoot = false): void {
 port.on('message', (parts: readonly TracePart[] | undefined): void => {
   if (parts === undefined) return void provider.shutdown().finally(() => process.exit())
   // The origin is more precise than Date, but does not follow a step of the clock.
-  const [beforeMs, wallMs, afterMs] = [performance.now(), Date.now(), performance.now()]
+  const beforeMs = performance.now()
+  const wallMs = Date.now()
+  const afterMs = performance.now()
   if (wallMs < originMs + beforeMs - 2 || wallMs > originMs + afterMs + 2)
     originMs = wallMs - afterMs
   for (const { traceId, rootId: spanId, isRoot, spans } of parts)

@@ -64,7 +64,8 @@ it('ignores a file that is damaged or names no valid folder', async () => {
 })
 
 it('does not let a backup that is dated in the future hide later ones', async () => {
-  const [nowMs, timeMs] = [Date.now(), Date.now() + 86_400_000]
+  const nowMs = Date.now()
+  const timeMs = Date.now() + 86_400_000
   const present = { ...stored, last: { ...stored.last, timeMs: nowMs }, archivedUntilMs: nowMs }
   const future = { ...stored, last: { ...stored.last, timeMs }, archivedUntilMs: timeMs }
   const record = await recordOf(JSON.stringify(future))

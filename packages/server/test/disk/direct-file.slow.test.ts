@@ -76,7 +76,8 @@ for (const mode of ['blocking', 'threaded'] as const)
 
     it('accepts the largest writes, including records that are all zeros', async () => {
       using log = new Log(mode)
-      const [noise, zeros] = [randomBytes(unsyncedBytesMax), new Uint8Array(unsyncedBytesMax)]
+      const noise = randomBytes(unsyncedBytesMax)
+      const zeros = new Uint8Array(unsyncedBytesMax)
       for (const bytes of [randomBytes(5), noise, zeros, zeros, noise, randomBytes(5)])
         await log.append(bytes)
       log.assertWhole()

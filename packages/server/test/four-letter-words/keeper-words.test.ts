@@ -115,7 +115,8 @@ describe('the words of ClickHouse Keeper', { timeout: 60_000, concurrency: true 
   it('move the leadership, and say why they cannot', async (t) => {
     const roles = [...threeVoters, 'observer']
     const { ensemble, leader, follower } = await startEnsemble(t, `${all}\n${patient}`, roles)
-    const [port, observer] = [ensemble.port(follower), ensemble.port(4)]
+    const port = ensemble.port(follower)
+    const observer = ensemble.port(4)
     const moved = (word: string) =>
       ensemble
         .log(follower)

@@ -233,7 +233,8 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
 
   test('servers with a key for each role join, and the holder of a client key does not', async (t) => {
     const servers = await JoinedServers.create(t, { 'quorate.joinSecretFile': undefined })
-    const [old, renewed] = [await bare('CA'), await bare('CA')]
+    const old = await bare('CA')
+    const renewed = await bare('CA')
     const [client, server] = await Promise.all(
       (['client', 'server'] as const).map(async (role) => {
         const { key, cert } = await bare(role, renewed, { extensions: [loopback, only(role)] })

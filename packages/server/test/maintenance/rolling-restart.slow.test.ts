@@ -136,7 +136,8 @@ describe('in a partitioned ensemble', { timeout: 180_000 }, () => {
     await until(() => leadsSince(0))
     await maintenance.drain({ force: true })
     await until(() => maintenance.status.state === 'drained')
-    const [from, askedCount] = [log.lines.length, asked.mock.callCount()]
+    const from = log.lines.length
+    const askedCount = asked.mock.callCount()
     // Two servers lead three groups, so each round of the balancer picks the drained server, and asks it.
     await until(() => asked.mock.callCount() >= askedCount + 3)
     assert.equal(leadsSince(from), false)
@@ -148,7 +149,8 @@ describe('in a partitioned ensemble', { timeout: 180_000 }, () => {
     const { ensemble } = await start(t, partitioned)
     const server = ensemble.server(1)
     await untilGroupsServe(server, 2)
-    const [owner, other] = [await ensemble.client(1), await ensemble.client(1)]
+    const owner = await ensemble.client(1)
+    const other = await ensemble.client(1)
     await owner.create('/t/a')
     await placed(server, ['/t/a'])
     await other.create('/t/a/persistent')

@@ -70,7 +70,8 @@ for (const [name, layout] of Object.entries(layouts))
   it(`finds the limit ${name}`, () => assert.equal(limitOf(...layout), 500))
 
 it('follows a process that is moved, also out of its namespace', () => {
-  const [limit, files] = [new CgroupLimit(), { '/two/memory.max': 500, '/two/a/memory.max': 100 }]
+  const limit = new CgroupLimit()
+  const files = { '/two/memory.max': 500, '/two/a/memory.max': 100 }
   const found = ['/a', '/b', '/../a'].map((path) => limitOf(`0::${path}`, v2(), files, limit))
   assert.deepEqual(found, [100, 500, Infinity])
 })

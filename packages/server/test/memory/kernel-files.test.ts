@@ -6,7 +6,8 @@ import { KernelFiles } from '../../src/memory/kernel-files.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 
 it('follows a file that is missing, then unreadable, then replaced and changed', async (t) => {
-  const [files, path] = [new KernelFiles(), join(temporaryDirectory(), 'memory.max')]
+  const files = new KernelFiles()
+  const path = join(temporaryDirectory(), 'memory.max')
   t.after(() => files.close())
   await assert.rejects(files.read(path), { code: 'ENOENT' })
   mkdirSync(path)

@@ -9,7 +9,8 @@ const config = { memoryBytesMax: budgetBytes, juteMaxBuffer: 1_024 }
 
 function monitored(t: TestContext) {
   t.mock.timers.enable({ apis: ['setTimeout'] })
-  const [gauge, codes] = [new FakeGauge(), [] as string[]]
+  const gauge = new FakeGauge()
+  const codes = [] as string[]
   const monitor = new MemoryMonitor({
     config,
     gauge,

@@ -30,7 +30,8 @@ test('streams and histories follow units between threads', { timeout: 60_000 }, 
   const zk = new ZooKeeper(servers.address(0), { timeout: 30_000 })
   clients.push(zk)
   await zk.create('/t', 'top')
-  const [above, within] = [zk.changes('/t', { recursive: true }), zk.changes('/t/a/x')]
+  const above = zk.changes('/t', { recursive: true })
+  const within = zk.changes('/t/a/x')
   await Promise.all([above.opened(), within.opened()])
   const start = above.cursor
   for (const path of ['/t/a', '/t/a/x', '/t/b']) await zk.create(path, '0')

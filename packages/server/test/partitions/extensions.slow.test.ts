@@ -32,7 +32,8 @@ async function scene(t: TestContext, keys: Keys = {}) {
   t.after(() => proxy.close())
   const connect = (address: string, options: ZooKeeperOptions<'utf8'> = {}): ZooKeeper =>
     clients[clients.push(new ZooKeeper(address, { timeout: 30_000, ...options })) - 1]
-  const [zk, other] = [connect(proxy.address), connect(servers.address(0))]
+  const zk = connect(proxy.address)
+  const other = connect(servers.address(0))
   for (const path of ['/t', ...units]) await other.create(path, '')
   await placed(server, units)
   await zk.exists('/')

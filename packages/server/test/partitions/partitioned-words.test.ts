@@ -26,7 +26,8 @@ async function start(t: TestContext, lines: string) {
 
 /** Sets watches and creates ephemeral nodes. @returns the sorted lines of the words, with names for the sessions */
 async function wordsAfterUse(t: TestContext, port: number): Promise<unknown> {
-  const [one, two] = [await RawSession.open(port), await RawSession.open(port)]
+  const one = await RawSession.open(port)
+  const two = await RawSession.open(port)
   t.after(() => [one, two].forEach((client) => client.abandon()))
   for (const path of ['/e', '/t/a/e', '/t/b/e']) {
     await one.create(path, '', 1)
@@ -72,10 +73,8 @@ it('covers all groups', { timeout: 60_000 }, async (t) => {
   for (const name of ['cnt_fsynctime', 'applied_txn_count'])
     assert.ok(Number(metrics.get(name)) >= 120, name)
   await until(async () => {
-    const [data, log] = [
-      bytesOf(`${root}/data`, /snapshot\./),
-      bytesOf(`${root}/log`, /log\.\w{1,8}$/),
-    ]
+    const data = bytesOf(`${root}/data`, /snapshot\./)
+    const log = bytesOf(`${root}/log`, /log\.\w{1,8}$/)
     return (
       (await fourLetterWord(server.port, 'dirs')) === `datadir_size: ${data}\nlogdir_size: ${log}\n`
     )

@@ -27,7 +27,8 @@ function treeOf(values: readonly Uint8Array[]): Tree {
   const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
   tree.createSystemNodes()
   values.forEach((data, i) => {
-    const [zxid, type] = [i + 1, OpCode.create]
+    const zxid = i + 1
+    const type = OpCode.create
     const header = { clientId: 1n as SessionId, cxid: zxid, zxid, time: 1_000, type }
     const body = { type, path: `/n${i}`, data, acl: openAcl, ephemeral: false, parentCVersion: -1 }
     const bytes = encode(txn, { header, body, digest: undefined })

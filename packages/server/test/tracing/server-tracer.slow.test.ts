@@ -148,7 +148,8 @@ test('the standard variables set the headers, the CA and the resource', async (t
   })
   await client.get('/')
   await until(() => receiver.spans.length > 0)
-  const [{ url, headers }, { attributes }] = [receiver.requests[0], receiver.spans[0]]
+  const { url, headers } = receiver.requests[0]
+  const { attributes } = receiver.spans[0]
   assert.deepEqual(
     [url, headers.authorization, headers['x-key'], attributes['service.name'], attributes['zone']],
     ['/v1/traces?k=v', `Basic ${btoa('u:p@')}`, '1', 'locks', 'a'],

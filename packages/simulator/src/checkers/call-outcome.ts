@@ -14,7 +14,8 @@ export function outcomeProblem(reply: Replied, { code, value }: Returned): strin
   if (expected.code !== code) return `the reply to ${reply.xid} says ${expected.code}`
   if (code !== 'Ok') return undefined
   if (isSame(expected.value, value)) return undefined
-  const [wanted, got] = [textOfValue(expected.value), textOfValue(value)]
+  const wanted = textOfValue(expected.value)
+  const got = textOfValue(value)
   return wanted === got
     ? undefined
     : `the reply to ${reply.xid} contains ${wanted}, but the call returned ${got}`

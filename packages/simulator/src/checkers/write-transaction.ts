@@ -25,7 +25,8 @@ export function matchesReply({ operation, err, answer }: Replied, body: TxnBody)
       const { results = [] } = answer
       if (body.type !== OpCode.multi || results.some(({ type }) => type === -1)) return true
       return operation.operations.every((one, at) => {
-        const [part, result] = [body.txns[at], results[at]]
+        const part = body.txns[at]
+        const result = results[at]
         return part !== undefined && isDone(one, part, pathOf(result))
       })
     }

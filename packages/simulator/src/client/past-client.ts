@@ -158,7 +158,10 @@ export class PastClient extends JobProcess {
       )
       const one = undone ?? this.random.pick(inside)
       const [it] = (await ask({ group: one.group, before: null, wanted: [one] })).records
-      if (it !== undefined) [read.afterZxid, read.untilZxid] = [one.zxid - 1, one.zxid]
+      if (it !== undefined) {
+        read.afterZxid = one.zxid - 1
+        read.untilZxid = one.zxid
+      }
       if (undone === undefined || it === undefined) return
       // A node whose value is lost comes back empty, as in a partial undo.
       await zk.createIfAbsent(it.path, charsOf(it.value) ?? '', { acl: it.acl })
@@ -168,7 +171,8 @@ export class PastClient extends JobProcess {
     const groups = new Set([0])
     let afterZxid = 0
     for (const group of groups) {
-      let [before, reachedZxid]: [Uint8Array | null, Zxid] = [null, Infinity]
+      let before: Uint8Array | null = null
+      let reachedZxid: Zxid = Infinity
       for (let left = pageCountMax; left > 0 && reachedZxid > 0; left--) {
         const page = await ask({ group, before, wanted: way === 'writes' ? undefined : [] })
         if (page.status !== ChangeStatus.ok) break

@@ -68,7 +68,8 @@ function stateProblem(it: FileRemoved): string | undefined {
 }
 
 function recoveryProblem({ file, files, isStored }: FileRemoved): string | undefined {
-  const [bases, logs] = [basesOf(files, isStored), only(files, 'log')]
+  const bases = basesOf(files, isStored)
+  const logs = only(files, 'log')
   if (file.kind === 'log' && file !== logs[0]) return 'and leaves a gap in the log'
   const base = bases.at(file.kind === 'log' ? 0 : -1)
   if (base === undefined || !historyFrom(files, base.zxid).includes(file)) return undefined

@@ -150,7 +150,8 @@ export class SimulatedDirectory {
   }
 
   poll(): void {
-    const [keeper, { world, host, disk }] = [this.#keeper, this.#parts]
+    const keeper = this.#keeper
+    const { world, host, disk } = this.#parts
     if (keeper === undefined) return
     const usual = this.#hasSaved ? 'afterSnapshot' : 'idle'
     const pauseMs =
@@ -226,7 +227,8 @@ export class SimulatedDirectory {
   }
 
   get #state(): Omit<RoomSought, 'type' | 'lackBytes' | 'isCopying'> {
-    const [{ files, isStored }, { retention }] = [this.port, this]
+    const { files, isStored } = this.port
+    const { retention } = this
     const isDisputed = this.trouble === 'dispute'
     return { server: this.#parts.host.name, files, isStored, retention, isDisputed }
   }
@@ -274,7 +276,8 @@ export class SimulatedDirectory {
   }
 
   #removing(file: FileView, isMoved: boolean, isPlanned = false): void {
-    const [{ world, host, disk }, { port, replica }] = [this.#parts, this]
+    const { world, host, disk } = this.#parts
+    const { port, replica } = this
     const { isStopped, verifiedZxid } = port
     const isLastRound = isStopped && this.#facts.wantedBytes === 0
     if (!isPlanned) host.note(isMoved ? 'keeps % for an undo' : 'removes %', file.path)

@@ -112,7 +112,8 @@ export class SimulatedPort implements DirectoryPort {
 
   /** Only changes take time, which saves most of the events. */
   #call(call: DiskCall, done: Reply<unknown>): void {
-    const [{ disk }, [name, path]] = [this.#parts, call]
+    const { disk } = this.#parts
+    const [name, path] = call
     if (path === '/data/store') return done(undefined, ['tree.1'])
     if (path === storeFolder) return done(undefined, this.#checkpointNames)
     if (name !== 'remove' && name !== 'rename') return disk.callAtOnce(call, done)
@@ -143,7 +144,8 @@ export class SimulatedPort implements DirectoryPort {
     const { disk } = this.#parts
     let view = this.#viewByPath.get(path)
     if (view === undefined) {
-      const [bytes, damage] = [() => disk.sizeOf(path), () => disk.damageOf(path)]
+      const bytes = () => disk.sizeOf(path)
+      const damage = () => disk.damageOf(path)
       this.#viewByPath.set(path, (view = { ...parsePath(path), seenAtUs, bytes, damage }))
     }
     return view

@@ -26,7 +26,8 @@ export const fullVolume: Fault = {
   weight: 3,
   durationMostMs: 4_000,
   begin({ servers }, random) {
-    const [{ disk, directory }, freeBytes] = [random.pick(servers), random.below(4_096)]
+    const { disk, directory } = random.pick(servers)
+    const freeBytes = random.below(4_096)
     if (disk.freeBytes < Infinity) return undefined
     disk.freeBytes = freeBytes
     // The volume stays full. Otherwise a member would rarely serve without its disk.

@@ -223,7 +223,8 @@ export class Network {
     this.#connections.push(near)
     if (port === 'quorum' || port === 'observers' || port === 'election') this.#peerLinks.push(far)
     const accepted = (): void => {
-      const [server, client] = [target.name, near.host.name]
+      const server = target.name
+      const client = near.host.name
       if (port === 'client') this.#world.observe({ type: 'accepted', server, client, connection })
       accept(far)
     }

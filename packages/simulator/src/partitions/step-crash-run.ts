@@ -30,8 +30,10 @@ const steps: readonly Step[] = [...moveSteps, ...closeSteps]
 /** The number of seeds in one pass. */
 export const stepCrashCount: number = steps.length * parties.length
 
-const [moved, other] = ['/units/a', '/units/b']
-const [source, target] = [1, 2]
+const moved = '/units/a'
+const other = '/units/b'
+const source = 1
+const target = 2
 
 export function simulateStepCrash(options: SimulationOptions): Promise<SimulationResult> {
   return new StepCrashRun(options).play()

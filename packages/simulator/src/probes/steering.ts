@@ -187,7 +187,8 @@ export class Steering {
   }
 
   #begin(kind: AimedFault, cause: string, link: readonly Host[]): void {
-    const [host, peer] = [link[0]!, link[1]!]
+    const host = link[0]!
+    const peer = link[1]!
     const { servers, world } = this.#targets
     const random = this.#random
     const server = servers.find((it) => it.host === host) ?? servers.find((it) => it.host === peer)

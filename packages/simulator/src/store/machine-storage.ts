@@ -72,7 +72,9 @@ export class MachineStorage {
   }
 
   #newStore(): SimulatedStore {
-    const [world, host, disk] = [this.#world, this.#host, this.#disk]
+    const world = this.#world
+    const host = this.#host
+    const disk = this.#disk
     return new SimulatedStore({
       world,
       host,

@@ -50,7 +50,8 @@ export class LoadBursts implements Checker {
     const random = this.#random
     let left = random.between(this.#sizeMax / 3, this.#sizeMax)
     while (left > 0) {
-      const [client, count] = [random.pick(this.#clients), random.pick([1, 1, 2, 4])]
+      const client = random.pick(this.#clients)
+      const count = random.pick([1, 1, 2, 4])
       const delayUs = inMs * usPerMs + random.below(forMs * usPerMs)
       this.#world.scheduler.after(delayUs, client.host.name, 'joins a burst', () => {
         for (let at = 0; at < count && !client.host.isPaused; at++) client.prompt!()

@@ -23,7 +23,8 @@ export async function changePast(zk: ZooKeeper, random: Prng): Promise<void> {
   const acl = (): readonly Acl[] => (random.chance(0.3) ? withoutGuest : openAcl)
   const value = (): string => `secret ${random.below(1_000)}`
   const create = (path: string) => zk.create(path, value(), { acl: acl() })
-  const [leaf, path] = [random.pick(leaves), random.pick([folder, ...leaves])]
+  const leaf = random.pick(leaves)
+  const path = random.pick([folder, ...leaves])
   const bursts = [
     () => [zk.set(path, value()), zk.set(leaf, value())],
     () => [zk.setAcl(path, acl()), zk.set(path, value())],

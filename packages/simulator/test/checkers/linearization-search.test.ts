@@ -69,7 +69,8 @@ const history = fc
   )
   .map(([order, steps]) =>
     steps.map(({ isWrite, value, isAnswered }, i): Step => {
-      const [a, b] = [order[2 * i], order[2 * i + 1]]
+      const a = order[2 * i]
+      const b = order[2 * i + 1]
       return {
         writes: isWrite ? value : undefined,
         shows: isWrite ? undefined : value,

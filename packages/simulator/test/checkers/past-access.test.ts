@@ -6,11 +6,13 @@ import { PastAccess } from '../../src/checkers/access/past-access.ts'
 import type { PastRead } from '../../src/history/observation.ts'
 import { applied, createBody, invoked, judged, setBody, txnOf } from './wrong-history.ts'
 
-const [folder, path] = ['/past/d', '/past/d/n']
+const folder = '/past/d'
+const path = '/past/d/n'
 const store = (at: string, value: unknown): TxnBody =>
   setBody(at, 0, utf8Encode(JSON.stringify(value)))
 const close = (at: string): TxnBody => ({ type: OpCode.setACL, path: at, acl: [], version: 0 })
-const [created, set] = [createBody(path), store(path, 1)]
+const created = createBody(path)
+const set = store(path, 1)
 const deleted: TxnBody = { type: OpCode.delete, path }
 const rules = (...subjects: string[]): TxnBody =>
   store(accessPath, {

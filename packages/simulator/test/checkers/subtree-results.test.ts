@@ -6,7 +6,9 @@ import type { Answer, Operation } from '../../src/client/operation.ts'
 import type { Observation } from '../../src/history/observation.ts'
 import { applied, createBody, judged, replied, txnOf } from './wrong-history.ts'
 
-const [top, child, sibling] = ['/pruned/a', '/pruned/a/a', '/pruned/ab']
+const top = '/pruned/a'
+const child = '/pruned/a/a'
+const sibling = '/pruned/ab'
 const step = { type: 'deleteSubtree', path: top, version: -1, limit: 1 } as const
 
 function verdictOn(...later: Observation[]): string {

@@ -146,7 +146,8 @@ test('only the fault that blocked a way frees it', () => {
 
 test('a narrow way takes its time for bytes, of all connections together', () => {
   const { world, network, a, b } = setUp()
-  const [first, second] = [dial(network, a.host, 'b'), dial(network, a.host, 'b')]
+  const first = dial(network, a.host, 'b')
+  const second = dial(network, a.host, 'b')
   world.runAll()
   network.link('a', 'b').bytesPerMs = 10
   const startUs = world.scheduler.nowUs
@@ -178,7 +179,8 @@ test('a link that is widened delivers its backlog at once, and in order', () => 
 
 test('over an uneven way connections overtake each other, and each stays in order', () => {
   const { world, network, a, b } = setUp()
-  const [first, second] = [dial(network, a.host, 'b'), dial(network, a.host, 'b')]
+  const first = dial(network, a.host, 'b')
+  const second = dial(network, a.host, 'b')
   world.runAll()
   network.link('a', 'b').unevenMostUs = 50_000
   for (let i = 0; i < 20; i++) (i % 2 === 0 ? first : second).near.send(Uint8Array.of(i))
@@ -293,7 +295,8 @@ test('a dropped large packet stalls its own connection only', () => {
   const { world, network, a, b } = setUp()
   network.conditions.splitChance = 0
   network.link('a', 'b').packetBytesMax = 1
-  const [stalled, other] = [dial(network, a.host, 'b'), dial(network, a.host, 'b')]
+  const stalled = dial(network, a.host, 'b')
+  const other = dial(network, a.host, 'b')
   world.runAll()
   for (const bytes of [[1], [2, 3], [4]]) stalled.near.send(Uint8Array.from(bytes))
   world.scheduler.after(1e6, 'test', 'sends', () => other.near.send(Uint8Array.of(5)))

@@ -38,7 +38,8 @@ interface Pair {
 function connectedPair(seed: number): Pair {
   const world = new TestWorld(seed)
   const network = new Network(world)
-  const [server, client] = [world.host('server1'), world.host('client1')]
+  const server = world.host('server1')
+  const client = world.host('client1')
   network.addHost(server)
   network.addHost(client)
   let far: Peer | undefined
@@ -211,7 +212,8 @@ test('a host without a listener refuses, one without power does not answer', () 
   for (const isUp of [true, false]) {
     const world = new TestWorld(4)
     const network = new Network(world)
-    const [server, client] = [world.host('server1'), world.host('client1')]
+    const server = world.host('server1')
+    const client = world.host('client1')
     network.addHost(server)
     network.addHost(client)
     if (!isUp) server.endProcess(true)

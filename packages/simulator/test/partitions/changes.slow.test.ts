@@ -13,7 +13,8 @@ import type { BedOptions } from '../../src/partitions/bed/bed-options.ts'
 import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import { play } from './play.ts'
 
-const [a, b] = ['/units/a', '/units/b']
+const a = '/units/a'
+const b = '/units/b'
 const recursive = true
 const unreadable: Acl[] = [
   { perms: Perms.all & ~Perms.read, id: { scheme: 'world', id: 'anyone' } },

@@ -6,7 +6,8 @@ import { session, WrittenHistory } from './written-history.ts'
 
 type Steps = (history: WrittenHistory) => void
 
-const [a, b] = ['/units/a/x', '/units/b/x']
+const a = '/units/a/x'
+const b = '/units/b/x'
 const changed = EventType.nodeDataChanged
 const noWatches = { data: [], exist: [], child: [], persistent: [], recursive: [] }
 const write = { type: 'setData', path: b, data: '1', version: -1 } as const

@@ -59,7 +59,8 @@ for (const consensus of consensusNames)
   test(`a grown ensemble survives its first server as soon as it reports a tolerance of 1, with ${consensus}`, async () => {
     await play({ ...growing, consensus, partitions }, async (bed) => {
       const client = bed.connect({ servers: ['server1'] })
-      const [early, late] = [units.slice(0, 3), units.slice(3)]
+      const early = units.slice(0, 3)
+      const late = units.slice(3)
       await client.ensure(['/units', ...early])
       await untilPlaced(bed, early)
       await promote(client, 2, 3)

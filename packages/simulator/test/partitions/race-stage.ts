@@ -6,7 +6,8 @@ import type { Reply, ScriptedClient } from '../../src/partitions/bed/scripted-cl
 import type { PartitionServer } from '../../src/partitions/servers/partition-server.ts'
 
 /** They start in groups 1 and 2. Group 3 starts empty. */
-export const [a, b] = ['/units/a', '/units/b']
+export const a = '/units/a'
+export const b = '/units/b'
 
 export function set(path: string): Operation {
   return { type: 'setData', path, data: 'changed', version: -1 }

@@ -11,7 +11,8 @@ import { create } from '../../src/partitions/workload/areas.ts'
 import { returnUnderLoad } from './outages.ts'
 import { play } from './play.ts'
 
-const [a, b] = ['/units/a', '/units/b']
+const a = '/units/a'
+const b = '/units/b'
 
 function set(path: string, data: string): Operation {
   return { type: 'setData', path, data, version: -1 }
@@ -163,7 +164,8 @@ test("a pause of the root group's leader does not expire a session whose heartbe
   await play({ voterCount: 1 }, async (bed) => {
     const client = bed.connect({ sessionTimeoutMs: 1_000 })
     await client.ensure(['/shared'])
-    const [{ session }, { host }] = [client, bed.servers[0]]
+    const { session } = client
+    const { host } = bed.servers[0]
     host.pause()
     await bed.sleep(1_100)
     host.resume()

@@ -51,7 +51,8 @@ function runAtRandom(engine: EngineUnderTest, voterCount: number, seed: number):
 function injectFault(ensemble: ObservedEnsemble, random: () => number): void {
   const pick = (): ObservedServer =>
     ensemble.servers[Math.floor(random() * ensemble.servers.length)]!
-  const [a, b] = [pick(), pick()]
+  const a = pick()
+  const b = pick()
   const chance = random()
   if (chance < 0.08) ensemble.crash(a)
   else if (chance < 0.2) ensemble.start(a)

@@ -25,7 +25,9 @@ import { codecsByNeed, linearizable, multiOf, rawRecord, recordOf } from './samp
 const { OpCode } = p
 const { NoAuth, MarshallingError, Unimplemented, Ok } = p.ErrorCode
 const noAuth = { code: 'NoAuth' }
-const [mine, readable, theirs] = ['/t/a/mine', '/t/a/readable', '/t/a/theirs']
+const mine = '/t/a/mine'
+const readable = '/t/a/readable'
+const theirs = '/t/a/theirs'
 const rules: AccessRules = {
   mode: 'enforce',
   users: [user('app')],

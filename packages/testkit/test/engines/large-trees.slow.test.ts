@@ -19,7 +19,8 @@ for (const consensus of consensusNames) {
   it(`pages and deletes through a follower of ${consensus}`, limits, async () => {
     await using ensemble = await watchedEnsemble(consensus)
     const { leader, follower } = await rolesOf(ensemble)
-    const [writer, zk] = [await leader.client(), await follower.client()]
+    const writer = await leader.client()
+    const zk = await follower.client()
     const names = await fill(writer, '/t/wide', 250)
     const pages: (readonly string[])[] = []
     for await (const { children } of zk.childrenPages('/t/wide', {
@@ -47,7 +48,8 @@ for (const consensus of consensusNames) {
 describe('a recursive delete', async () => {
   const server = await startServer()
   after(() => server.close())
-  const [zk, other] = [await server.client(), await server.client()]
+  const zk = await server.client()
+  const other = await server.client()
   const recursive = { recursive: true, batchSize: 10 }
 
   it(

@@ -227,7 +227,8 @@ test('a member is heard again when another one falls silent in its place', limit
   await using ensemble = await startEnsemble(3)
   const leader = await ensemble.leader()
   const [first, second] = ensemble.members.filter((member) => member !== leader)
-  const [client, isolated] = [await first.client({ timeout: 60_000 }), await first.client()]
+  const client = await first.client({ timeout: 60_000 })
+  const isolated = await first.client()
   ensemble.isolate(isolated, { isSilent: true })
   await ensemble.silence(first)
   await ensemble.silence(second)

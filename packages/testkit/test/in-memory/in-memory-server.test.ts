@@ -7,7 +7,8 @@ const minuteMs = 60_000
 
 test('a server without a socket serves the clients it hands out', limits, async () => {
   await using server = await startInMemoryServer()
-  const [writer, reader] = [await server.client(), await server.client()]
+  const writer = await server.client()
+  const reader = await server.client()
   await writer.create('/shared', 'value')
   await reader.sync('/')
   assert.equal(await reader.get('/shared'), 'value')
@@ -48,10 +49,8 @@ test(
   limits,
   async () => {
     await using server = await startInMemoryServer()
-    const [owner, witness] = [
-      await server.client({ timeout: minuteMs }),
-      await server.client({ timeout: minuteMs }),
-    ]
+    const owner = await server.client({ timeout: minuteMs })
+    const witness = await server.client({ timeout: minuteMs })
     await owner.create('/member', '', { ephemeral: true })
     server.isolate(owner)
     await server.advance(minuteMs - 1_000)
@@ -172,7 +171,8 @@ test('a server whose disk is full serves reads until there is room', limits, asy
 
 test('a session of an in-memory server expires at a word', limits, async () => {
   await using server = await startInMemoryServer()
-  const [owner, witness] = [await server.client(), await server.client()]
+  const owner = await server.client()
+  const witness = await server.client()
   await owner.create('/member', '', { ephemeral: true })
   await server.expire(owner)
   assert.equal(await witness.exists('/member'), null)

@@ -37,7 +37,8 @@ for (const storage of ['memory', 'rocksdb'])
 
       await server.stop()
       server.failDisk('ENOSPC')
-      const [fullAgain, resumed] = [once(events, 'DISK_FULL'), once(events, 'DISK_HAS_ROOM')]
+      const fullAgain = once(events, 'DISK_FULL')
+      const resumed = once(events, 'DISK_HAS_ROOM')
       await server.start()
       await fullAgain
       server.repairDisk()

@@ -21,7 +21,8 @@ it('a secured server identifies its clients, also after a restart', async () => 
 it('expires a session on a server that requires TLS and SASL', async () => {
   const settings = { sessionRequireClientSASLAuth: 'true' }
   await using server = await startServer({ tls: true, saslUsers, settings })
-  const [owner, other] = [await server.client({ sasl }), await server.client({ sasl })]
+  const owner = await server.client({ sasl })
+  const other = await server.client({ sasl })
   await owner.create('/mine', '', { ephemeral: true })
   await server.expire(owner)
   assert.ok(!(await other.exists('/mine')))

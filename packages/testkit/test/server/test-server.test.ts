@@ -27,7 +27,8 @@ test(
   limits,
   async () => {
     const server = await startServer()
-    const [early, late] = [await server.client(), await server.client()]
+    const early = await server.client()
+    const late = await server.client()
     await early.close()
     await server.close()
     assert.deepEqual([early.state, late.state], ['closed', 'closed'])
@@ -98,7 +99,8 @@ test(
   limits,
   async () => {
     await using server = await startServer()
-    const [owner, witness] = [await server.client(), await server.client()]
+    const owner = await server.client()
+    const witness = await server.client()
     await owner.create('/member', '', { ephemeral: true })
     const expired = stateOf(owner, 'expired')
     await server.expire(owner)
@@ -135,7 +137,8 @@ test('a client whose connection is cut keeps its session', limits, async () => {
 
 test('only the connections of the client that is named are cut', limits, async () => {
   await using server = await startServer()
-  const [one, other] = [await server.client(), await server.client()]
+  const one = await server.client()
+  const other = await server.client()
   const states: string[] = []
   other.on('state', ({ state }) => states.push(state))
   server.dropConnections(one)
@@ -178,7 +181,8 @@ test(
   limits,
   async () => {
     await using server = await startServer()
-    const [owner, witness] = [await server.client({ timeout: 300 }), await server.client()]
+    const owner = await server.client({ timeout: 300 })
+    const witness = await server.client()
     await owner.create('/member', '', { ephemeral: true })
     server.pauseClient(owner)
     while ((await witness.exists('/member')) !== null)
@@ -218,7 +222,8 @@ test('a session with a secret password expires too', limits, async (t) => {
   const file = join(directory, 'secret')
   writeFileSync(file, 'a secret of sufficient length')
   await using server = await startServer({ settings: { 'quorate.sessionSecretFile': file } })
-  const [owner, witness] = [await server.client(), await server.client()]
+  const owner = await server.client()
+  const witness = await server.client()
   await owner.create('/member', '', { ephemeral: true })
   assert.notDeepEqual(new Uint8Array(owner.sessionPassword!), sessionPassword(owner.sessionId!))
   await server.expire(owner)

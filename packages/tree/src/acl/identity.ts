@@ -73,7 +73,8 @@ export function ipIdentity(remoteAddress: string): Identity {
 export function creatorIdentities(identities: readonly Identity[]): Identity[] {
   if (!identities.some(({ scheme }) => scheme === userScheme))
     return identities.filter(isAuthenticated)
-  const [users, presented] = [new Set<string>(), new Set<string>()]
+  const users = new Set<string>()
+  const presented = new Set<string>()
   const isOwn = (identity: Identity): boolean => {
     const name = identityName(identity)
     if (identity.scheme === userScheme) users.add(name)

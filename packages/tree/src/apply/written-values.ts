@@ -28,7 +28,8 @@ const writeTypes = new Set<number>([
   OpCode.createTTL,
   OpCode.setData,
 ])
-const [op, stat] = [new TxnOp(), blankRecord()]
+const op = new TxnOp()
+const stat = blankRecord()
 
 /** For a node of a snapshot, or of a unit that is being moved. */
 export function storedValueAt(bytes: Uint8Array, pathStart: number, statAt: number): WrittenValue {

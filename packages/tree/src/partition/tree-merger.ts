@@ -43,7 +43,9 @@ export class TreeMerger {
    */
   apply(txn: Uint8Array, zxid: Zxid): void {
     const reader = this.#reader.reset(txn, 0, txn.length)
-    const [sessionHigh, sessionLow, cxid] = [reader.readInt(), reader.readInt(), reader.readInt()]
+    const sessionHigh = reader.readInt()
+    const sessionLow = reader.readInt()
+    const cxid = reader.readInt()
     reader.readLong()
     const moment = { sessionHigh, sessionLow, cxid, zxid, timeMs: reader.readLong() }
     this.#applier.apply(reader.readInt(), reader, moment, -1)

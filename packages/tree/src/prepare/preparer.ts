@@ -411,7 +411,8 @@ export class Preparer {
       this.#changes.beginRequest()
     }
     if (!this.#changes.ephemerals.has(session)) return
-    const [high, low] = [sessionIdHigh(session), sessionIdLow(session)]
+    const high = sessionIdHigh(session)
+    const low = sessionIdLow(session)
     const born: PendingNode[] = []
     const position = this.#state.lastZxid + this.#state.control.zxidOffset
     for (const pending of this.#changes.edited()) {

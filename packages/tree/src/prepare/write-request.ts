@@ -81,7 +81,10 @@ export class WriteRequest {
     if (type === OpCode.setData) this.#readData(reader)
     if (type === OpCode.setACL) this.#readAcl(reader)
     this.version = reader.readInt()
-    if (type === OpCode.removeRecursive) [this.limit, this.version] = [this.version >>> 0, -1]
+    if (type === OpCode.removeRecursive) {
+      this.limit = this.version >>> 0
+      this.version = -1
+    }
     if (type !== OpCode.checkStat) return
     if (reader.remaining < statLength)
       throw new JuteError('JUTE_TRUNCATED', 'a checkStat ends within its Stat')

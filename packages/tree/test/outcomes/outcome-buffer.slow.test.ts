@@ -57,7 +57,8 @@ class Twins {
   assertSame(): void {
     this.#readImage?.()
     this.#readImage = undefined
-    const [late, early] = [this.#late.table, this.#early.table]
+    const late = this.#late.table
+    const early = this.#early.table
     assert.equal(late.floor, early.floor)
     assert.deepEqual(entriesOf(late), entriesOf(early))
   }

@@ -185,7 +185,8 @@ test('hard limits refuse the same, be it applied at once or in flight', () => {
   })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
-      const [eager, late] = [new World(true), new World(true)]
+      const eager = new World(true)
+      const late = new World(true)
       for (const world of [eager, late]) {
         for (const top of ['/q', '/r']) {
           world.create(top)

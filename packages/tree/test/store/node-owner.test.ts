@@ -35,7 +35,8 @@ test('every time to live comes back out of its owner', () => {
     fc.property(
       fc.oneof(fc.integer({ min: 1, max: 2 ** 40 - 1 }), fc.constant(60_000)),
       (ttlMs) => {
-        const [high, low] = [ttlOwnerHigh(ttlMs), ttlOwnerLow(ttlMs)]
+        const high = ttlOwnerHigh(ttlMs)
+        const low = ttlOwnerLow(ttlMs)
         assert.equal(ttlOf(high, low), ttlMs)
         assert.equal(ownerKind(high | 0, low, true), 'ttl')
       },

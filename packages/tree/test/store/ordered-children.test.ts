@@ -71,7 +71,8 @@ it('lists pages like a sorted list while children come and go', () => {
     const name = (): string => below(2000 * seed).toString(36)
     for (let i = 0; i < 3000 * seed; i++) parent.toggle(name())
     for (let round = 0; round < 60; round++) {
-      const [after, limit] = [round % 10 === 0 ? '' : name(), 1 + below(900)]
+      const after = round % 10 === 0 ? '' : name()
+      const limit = 1 + below(900)
       const sorted = [...parent.nodesByName.keys()].filter((other) => other > after).toSorted()
       assert.deepEqual(parent.page(after, limit), sorted.slice(0, limit), `seed ${seed}`)
       for (let i = below(300); i > 0; i--) parent.toggle(name())

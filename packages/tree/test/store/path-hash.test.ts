@@ -12,7 +12,8 @@ function hashOf(path: string): number {
 }
 
 test('the seed decides which paths collide, and a store fixes it', () => {
-  const [path, twin] = ['/9wlfa', '/qqdha']
+  const path = '/9wlfa'
+  const twin = '/qqdha'
   assert.equal(hashOf(path), hashOf(twin))
   seedPathHash(0x1234_5678)
   assert.notEqual(hashOf(path), hashOf(twin))

@@ -57,7 +57,8 @@ async function heldNeeds({
     if (at % 128 === 127) await yieldToLoop()
     omittedCount += effect?.omittedCount ?? 0
     for (const need of effect?.needs ?? []) {
-      const [subject, merged] = [subjects[0]!, byKind[need.holds]]
+      const subject = subjects[0]!
+      const merged = byKind[need.holds]
       const key = `${lastingPathOf(need.path)}\0${subject}`
       const count = need.count + (merged.get(key)?.count ?? 0)
       if (merged.size < heldMax || merged.has(key))

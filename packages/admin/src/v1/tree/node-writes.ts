@@ -51,7 +51,8 @@ export async function createNode(
   requestBytesMax: number,
 ): Promise<{ readonly path: string; readonly stat: Stat }> {
   const { value: json, acl: entries, ttlMs: ttl, version, ...options } = body
-  const [value, acl] = [valueBytes(json), entries === undefined ? openAcl : aclOf(entries)]
+  const value = valueBytes(json)
+  const acl = entries === undefined ? openAcl : aclOf(entries)
   if (!version)
     return await zk.createWithStat(path, value, { ...options, acl, ...(ttl && { ttl }) })
   if (ttl !== undefined || Object.values(options).includes(true))

@@ -21,8 +21,12 @@ import type { Users } from '../users/users.ts'
 import { UndoQueue } from './undo-queue.ts'
 import type { UndoAnswer, UndoJob } from './undo-worker.ts'
 
-/** The peak memory of the thread itself, of each node, and of each byte of a value, in the thread and the tree together. */
-const [threadBytes, nodeBytes, valueFactor] = [40 * 1_048_576, 2_560, 3]
+/** The peak memory of the undo's thread itself. */
+const threadBytes = 40 * 1_048_576
+/** The peak memory of each restored node, in the thread and the tree together. */
+const nodeBytes = 2_560
+/** The peak memory of each byte of a restored value, in the thread and the tree together. */
+const valueFactor = 3
 
 export function registerUndo(app: AdminApp, context: AdminContext, users: Users): void {
   const queue = new UndoQueue()

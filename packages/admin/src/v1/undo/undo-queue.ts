@@ -11,7 +11,8 @@ export class UndoQueue {
 
   /** @param job gets a signal that aborts when an administrator waits for it @throws HttpError `BUSY` */
   async run<T>(user: Credentials, job: (displaced: AbortSignal) => Promise<T>): Promise<T> {
-    const [entries, displaced] = [this.#entries, new AbortController()]
+    const entries = this.#entries
+    const displaced = new AbortController()
     const hasEntry = entries.some(
       (it) => it.user.digest === user.digest && it.user.certificateName === user.certificateName,
     )

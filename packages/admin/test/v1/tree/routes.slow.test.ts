@@ -70,7 +70,8 @@ describe('nodes', () => {
   })
 
   it('creates a restored node with its version, or writes nothing', async () => {
-    const [query, version] = [{ path: '/restored' }, 2_500]
+    const query = { path: '/restored' }
+    const version = 2_500
     const refuse = (more: object) => api.failure('POST node', query, { version, ...more })
     assert.equal(await refuse({ sequential: true }), '400 BAD_ARGUMENTS')
     assert.equal(await refuse({ value: text('x'.repeat(200_001)) }), '413 TOO_LARGE')
@@ -226,7 +227,8 @@ describe('locks', () => {
         ['/locks/rw', 'curator shared,curator shared', 'curator exclusive,curator shared'],
       ],
     )
-    const [holder, waiter] = [locks[0].holders[0], locks[0].waiters[0]]
+    const holder = locks[0].holders[0]
+    const waiter = locks[0].waiters[0]
     assert.deepEqual([BigInt(holder.sessionId!), holder.value], [zk.sessionId, text('first')])
     assert.deepEqual([waiter.sessionId, waiter.value, deniedCount], [null, null, 2])
   })
@@ -235,7 +237,8 @@ describe('locks', () => {
     const other = await server.client()
     const leaseOf = (client: typeof zk, id: string) =>
       new Semaphore(client, '/sem', 2, { id }).acquire()
-    const [a, b] = [await leaseOf(zk, 'a'), await leaseOf(other, 'b')]
+    const a = await leaseOf(zk, 'a')
+    const b = await leaseOf(other, 'b')
     assert.deepEqual(await summary('/sem'), [['/sem', 'semaphore', 'a,b', '', '']])
     const c = leaseOf(other, 'c')
     await until(async () => (await zk.children('/sem/leases')).length === 3)

@@ -75,7 +75,8 @@ export class GrantGate {
   refusesChange({ memberById }: Membership): boolean {
     const { memberships, clock } = this.#ports
     for (const [id, heardAtMs] of this.#heardAtMsByServerId) {
-      const [before, after] = [memberships.committed.memberById.get(id), memberById.get(id)]
+      const before = memberships.committed.memberById.get(id)
+      const after = memberById.get(id)
       const gains = after !== undefined && (!before || (after.isVoter && !before.isVoter))
       if (!gains || clock.nowMs - heardAtMs > presenceMs || !this.isEnforced) continue
       this.#reports.report(cannotEnforce(id, 'a reconfiguration that adds server'))

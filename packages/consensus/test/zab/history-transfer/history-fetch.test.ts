@@ -135,7 +135,8 @@ for (const [name, learners, sourceAt] of [
 test('a leader fetches nothing while another voter may complete its quorum, but does once that one is damaged', () => {
   const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
-  const [source, other] = [follow(fixture, leader, ahead), fixture.connect(leader)]
+  const source = follow(fixture, leader, ahead)
+  const other = fixture.connect(leader)
   introduce(fixture, other, { id: 3, lastZxid: z11, epoch: 1 })
   fixture.run(500)
   assert.ok(!source.packets.includes('FETCHHISTORY'))

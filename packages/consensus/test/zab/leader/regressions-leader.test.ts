@@ -187,7 +187,8 @@ test('a learner that reconnects is counted once', () => {
     peer.send(PacketType.followerInfo, 0, new Uint8Array([0, 0, 0, 0, 0, 0, 0, 2, 0, 1, 0, 0]))
     return peer
   }
-  const [first, second] = [two(), two()]
+  const first = two()
+  const second = two()
   assert.ok(first.isClosed)
   assert.equal(second.isClosed, false)
   assert.deepEqual(fixture.operations, [])

@@ -152,7 +152,8 @@ test('a reconfiguration is activated only if it is enabled, valid and the next c
       [true, z22, textAt(z22), false, false],
     ] as const) {
       const { fixture, leader } = servingLearner(cumulative, { reconfigEnabled }, isObserver)
-      const [next, bytes] = [encodeDesignatedLeader(3), reconfigTxn(zxid, text)]
+      const next = encodeDesignatedLeader(3)
+      const bytes = reconfigTxn(zxid, text)
       if (isObserver)
         leader.send(PacketType.informAndActivate, zxid, Uint8Array.of(...next, ...bytes))
       else {

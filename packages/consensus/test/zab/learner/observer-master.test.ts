@@ -97,7 +97,8 @@ test('an observer whose history is of a later epoch is disconnected, because the
 
 test('an answer for an observer that has left goes to no other server', () => {
   const { fixture, leader } = servingLearner(undefined, options)
-  const [gone, there] = [observerInSync(fixture, 4), observerInSync(fixture, 5)]
+  const gone = observerInSync(fixture, 4)
+  const there = observerInSync(fixture, 5)
   const writer = new JuteWriter(64)
   const body = new Uint8Array(0)
   const sync = { session: 7n as SessionId, cxid: 1, type: OpCode.sync, body }
@@ -122,7 +123,8 @@ test('a Quorate observer learns that a session has moved before the substituted 
     [undefined, []],
   ] as const) {
     const { fixture, leader } = servingLearner(undefined, options)
-    const [old, now] = [observerInSync(fixture, 4, capabilities), observerInSync(fixture, 5)]
+    const old = observerInSync(fixture, 4, capabilities)
+    const now = observerInSync(fixture, 5)
     const session = 7n as SessionId
     now.send(PacketType.revalidate, -1, encode(revalidationRequest, { session, timeoutMs: 1_000 }))
     const writer = new JuteWriter(64)
@@ -150,7 +152,8 @@ test('a session that two observers have held belongs to the first that fences it
     fixture.endTurn()
     return leader.packets.at(-1)
   }
-  const [first, second] = [join(4), join(5)]
+  const first = join(4)
+  const second = join(5)
   forward(first, takeoverFenceCxid(4, 0), OpCode.delete)
   const refused = forward(second, takeoverFenceCxid(5, 0), OpCode.delete)
   assert.equal(refused, `REQUEST of session 7, type ${OpCode.setACL}`)
@@ -208,7 +211,8 @@ function observerAtLeader(): { fixture: RoleFixture; leader: ScriptedPeer } {
 
 /** Lets time pass until the observer dials somebody. @returns how long that took, ms */
 function untilDialled(fixture: RoleFixture, leader: ScriptedPeer): number {
-  const [startMs, count] = [fixture.nowMs, fixture.dialled.length]
+  const startMs = fixture.nowMs
+  const count = fixture.dialled.length
   while (fixture.dialled.length === count && !fixture.isOver) {
     leader.send(PacketType.ping, z11)
     fixture.run(100)
@@ -324,7 +328,8 @@ test('only an Apache observer may close a session that has moved, and its locati
   for (const capabilities of [undefined, 0]) {
     const { fixture, leader } = servingLearner(undefined, options)
     const observer = observerInSync(fixture, 4, capabilities)
-    const [session, type] = [7n as SessionId, OpCode.closeSession]
+    const session = 7n as SessionId
+    const type = OpCode.closeSession
     const isForwarded = () => {
       const writer = new JuteWriter(64)
       writeRequestPacket(writer, { session, cxid: 1, type, body: new Uint8Array(0) }, [])
@@ -374,7 +379,8 @@ test('a master sends the heartbeats that it offers, also while it is busy, and d
 test('a master that has its epoch keeps observers waiting until it serves, and then admits only valid ones', () => {
   const fixture = new RoleFixture({ disk: diskAt11, options })
   const leader = fixture.learn()
-  const [silent, observer] = [fixture.connectObserver(), fixture.connectObserver()]
+  const silent = fixture.connectObserver()
+  const observer = fixture.connectObserver()
   fixture.run(300)
   acceptEpoch(fixture, leader, z20)
   const info = { serverId: 4, protocolVersion: 0x10000, configVersion: 0, capabilities: 0 }

@@ -40,7 +40,8 @@ export function ChangeDialog({ change, reload, onChanged, onClose }: ChangeDialo
     readonly answer: AccessChange
   }>()
   const send = async (options: RequestOptions): Promise<void> => {
-    const [route, input] = [`v1/access/${change.route}`, JSON.stringify(options)]
+    const route = `v1/access/${change.route}`
+    const input = JSON.stringify(options)
     if (input !== preview?.input) {
       const part = options.method === 'DELETE' ? 'query' : 'body'
       const answer = await request<AccessChange>(route, {

@@ -67,7 +67,8 @@ export const addUser = (name?: string): Change => ({
   ],
   route: 'users',
   request: (field) => {
-    const [password, roles] = [field('Password') || undefined, rolesIn(field('Roles'))]
+    const password = field('Password') || undefined
+    const roles = rolesIn(field('Roles'))
     return { method: 'POST', body: { name: field('Name').trim(), password, roles } }
   },
 })

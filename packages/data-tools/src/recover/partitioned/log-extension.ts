@@ -44,7 +44,8 @@ function settle({ dataLogDir, history }: Survivor): void {
 
 /** Yields nothing unless the best replica's log has the replica's last transaction. Each one is valid until the next is read. */
 function* missingTransactions(replica: Survivor, best: Survivor): Iterable<LoggedTransaction> {
-  const [from, to] = [replica.history.lastZxid, best.history.lastZxid]
+  const from = replica.history.lastZxid
+  const to = best.history.lastZxid
   if (from === 0 || from >= to) return
   let hasLast = false
   for (const logged of logAfter(toolDisk, versionDirectory(best.dataLogDir), from - 1)) {

@@ -218,7 +218,8 @@ function share(situation: Situation): HostingStep | undefined {
   const remove = byHostedCount(record.hosts, planned).at(-1)
   if (add === undefined || remove === undefined || record.isRetiring === true) return undefined
   if (!record.hosts.every((id) => isInSync(members, id))) return undefined
-  const [many, few] = [hostedCount(remove, planned), hostedCount(add, planned)]
+  const many = hostedCount(remove, planned)
+  const few = hostedCount(add, planned)
   if (many - few < 2) return undefined
   const why = `Server ${remove} hosts ${many} groups, and server ${add} hosts ${few}.`
   return beginChange(record, { add, remove }, why)

@@ -146,7 +146,8 @@ export class RequestQueue {
   /** Offers the first waiting request to admission, unless it has passed. */
   offer(request: Request, group: GroupId): Verdict {
     if (request.end > this.#admittedEnd) {
-      const [start, end] = [request.start - this.#input.base, request.end - this.#input.base]
+      const start = request.start - this.#input.base
+      const end = request.end - this.#input.base
       const verdict = this.#shared.front.admit(
         this.#connection,
         this.#input.bytes,

@@ -213,7 +213,8 @@ export class StreamView extends ReaderView<StreamArgs> implements GroupView {
     const { tree, platform } = this.parts.units
     const parent = unit.slice(0, unit.lastIndexOf('/')) || '/'
     const mayListParent = this.#mayReach(unit)
-    const [top, after] = [platform.utf8Encode(parent), platform.utf8Encode(unit)]
+    const top = platform.utf8Encode(parent)
+    const after = platform.utf8Encode(unit)
     const found = [{ unit, mayListParent }]
     let length = 0
     for (const node of tree.znodes.nodesAfter(top, after, (it) => it.length === top.length)) {

@@ -19,10 +19,8 @@ function unit(
 }
 
 function group(id: number, units: readonly UnitView[]): LoadedGroup {
-  const [writesPerSecond, nodeCount] = [
-    totalOf(units, 'writesPerSecond'),
-    totalOf(units, 'nodeCount'),
-  ]
+  const writesPerSecond = totalOf(units, 'writesPerSecond')
+  const nodeCount = totalOf(units, 'nodeCount')
   return { id, units, writesPerSecond, nodeCount }
 }
 

@@ -67,7 +67,8 @@ test('a leaving server keeps a replica that the majority needs', () => {
 })
 
 test('a single replica grows only by two', () => {
-  const [two, all] = [new HostingModel(2, [[1], [1]]), new HostingModel(3, [[1]])]
+  const two = new HostingModel(2, [[1], [1]])
+  const all = new HostingModel(3, [[1]])
   for (const model of [two, all]) model.settle()
   assert.deepEqual([two.hosts, all.hosts], [[[1], [1]], [three]])
 })

@@ -128,7 +128,8 @@ function readHead(bytes: Uint8Array): Cursor | undefined {
   const zxid = readLong(bytes, 1)
   const index = readInt32(bytes, 17)
   if (!isZxid(zxid) || index < 0) return undefined
-  const [digestHigh, digestLow] = [readInt32(bytes, 9), readInt32(bytes, 13)]
+  const digestHigh = readInt32(bytes, 9)
+  const digestLow = readInt32(bytes, 13)
   return { zxid, digestHigh, digestLow, index, listing: undefined }
 }
 

@@ -156,7 +156,8 @@ export class HistoryBuilder {
 
   /** The node's first change in the oldest transaction that the reader has been sent. */
   #oldestChange(): JournalReader | undefined {
-    const [{ journal }, zxid] = [this.#source, this.#oldestZxid]
+    const { journal } = this.#source
+    const zxid = this.#oldestZxid
     if (zxid <= journal.begin.zxid) return undefined
     const change = journal.readAfter(zxid - 1, this.#isOwnPath)
     const isFound = change.nextEntry() && change.zxid === zxid && this.#nextChange(change)

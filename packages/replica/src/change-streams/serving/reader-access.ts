@@ -140,7 +140,8 @@ export class ReaderAccess {
     const before = { ...statOf(change) }
     if (type === ChangeType.changed) before.version = (before.version - 1) | 0
     if (type === ChangeType.acl) before.aversion = (before.aversion - 1) | 0
-    const [path, outlasting] = [this.pathOf(change), (this.#outlasting ??= new Set())]
+    const path = this.pathOf(change)
+    const outlasting = (this.#outlasting ??= new Set())
     if (!this.lackedGrant(change)) outlasting.add(stateKey(before) + path)
     if (!this.isForgotten(change, 'before')) outlasting.add(valueKey(before) + path)
   }
@@ -267,10 +268,8 @@ export function latestNode(
   const { znodes } = tree
   const node = znodes.find(bytes, start, end)
   if (node === absent) return journal.lastNodeAt(bytes, start, end)
-  const [czxid, version, aversion] = [
-    znodes.czxid(node),
-    znodes.version(node),
-    znodes.aversion(node),
-  ]
+  const czxid = znodes.czxid(node)
+  const version = znodes.version(node)
+  const aversion = znodes.aversion(node)
   return { zxid: Number.MAX_SAFE_INTEGER, czxid, acl: tree.acl(node), version, aversion }
 }

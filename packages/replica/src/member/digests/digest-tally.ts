@@ -55,7 +55,8 @@ export function tally(
   const digestOf = (id: number, at: Zxid): string | undefined => digestsById.get(id)!.get(at)
   const ids = [...answerById.keys()].toSorted((a, b) => a - b)
   const zxids = [...digestsById.get(serverId)!.keys()].toSorted((a, b) => b - a)
-  const [agreeingIds, differingIds]: [number[], number[]] = [[], []]
+  const agreeingIds: number[] = []
+  const differingIds: number[] = []
   for (const id of ids) {
     const at = zxids.find((it) => digestOf(id, it) !== undefined)
     if (id === serverId || at === undefined) continue

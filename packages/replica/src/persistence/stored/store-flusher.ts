@@ -194,7 +194,8 @@ export class StoreFlusher {
   /** Starts the next task, or else the waiting flush if the log has its transactions. */
   #proceed(): void {
     if (this.#isWriting || this.#isStopped) return
-    const [task, waiting] = [this.#tasks.shift(), this.#waiting]
+    const task = this.#tasks.shift()
+    const waiting = this.#waiting
     if (task !== undefined) {
       this.#isWriting = true
       this.#releasesLeft = releasesPerWriteMax

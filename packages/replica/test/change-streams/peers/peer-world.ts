@@ -79,7 +79,8 @@ export class PeerClient {
   /** The values of `/a` after the cursor, or the final status. It waits while the server says `later`. */
   valuesAfter(start: Uint8Array): string[] | number {
     const values: string[] = []
-    for (let [cursor, count] = [start, 0]; count < 2_000; count++) {
+    let cursor = start
+    for (let count = 0; count < 2_000; count++) {
       const page = this.read(cursor)
       if (page.status === ChangeStatus.later) {
         this.#world.run(100)

@@ -51,7 +51,8 @@ describe('a request', () => {
 
   test('needs the authentication that the server requires', () => {
     const { leader } = scene({ replica: { enforceAuthSchemes: ['digest'] } })
-    const [one, two] = [new StreamClient(leader), new StreamClient(leader)]
+    const one = new StreamClient(leader)
+    const two = new StreamClient(leader)
     const request = { path: '/app', before: null, limit: 1 }
     for (const { err } of [
       one.client.ask(OpCode.readChanges, changesRequest, one.request()),
@@ -252,7 +253,8 @@ describe('a slow or greedy reader', () => {
 
   test('takes turns with the others once the budget of an iteration is spent', () => {
     const { world, leader, writer } = scene({ limits: { turnBytes: 1 } })
-    const [greedy, modest] = [new StreamClient(leader), new StreamClient(leader)]
+    const greedy = new StreamClient(leader)
+    const modest = new StreamClient(leader)
     const { cursor } = greedy.open()
     put(writer, '/app/a')
     for (let streamId = 0; streamId < 20; streamId++) greedy.askInThisTurn({ cursor, streamId })

@@ -115,14 +115,16 @@ describe('a journal without a change', () => {
       assert.equal(verdictOf(other, stampedAt(fromSnapshot(afterMs).journal)), 'foreign')
     const cursor = stampedAt(fromSnapshot(5).journal)
     assert.equal(verdictOf(other, { ...cursor, zxid: 2 }), 'foreign')
-    const [restored, standalone] = [fromSnapshot(hourMs), fromSnapshot(6)]
+    const restored = fromSnapshot(hourMs)
+    const standalone = fromSnapshot(6)
     restored.journal.closeGap()
     standalone.journal.keepsGaps = false
     for (const server of [restored, standalone]) assert.equal(verdictOf(server, cursor), 'expired')
   })
 
   test("accepts another member's cursor once it has copied the change", () => {
-    const [source, copy] = [member(), fromSnapshot(5)]
+    const source = member()
+    const copy = fromSnapshot(5)
     const cursor = stampedAt(source.journal)
     assert.equal(verdictOf(copy, cursor), 'gap')
     copy.fillFrom(source)

@@ -48,7 +48,8 @@ test('damaged bytes are refused, or are exactly the encoding of another cursor',
       const bytes = new Uint8Array(length)
       bytes.set(encodeCursor(original).subarray(0, length))
       for (const [at, byte] of changes) bytes[at] = byte
-      const [cursor, before] = [readCursor(bytes), readHistoryCursor(bytes)]
+      const cursor = readCursor(bytes)
+      const before = readHistoryCursor(bytes)
       if (before !== undefined) assert.deepEqual(encodeHistoryCursor(before), bytes)
       if (cursor === undefined) return
       assert.deepEqual(encodeCursor(cursor), bytes)

@@ -7,7 +7,9 @@ import { holdSyncs, proposals, streamOf, treeOf } from '../disk-history-fixture.
 import { codeOf, commit } from '../stored-fixture.ts'
 import { GuardedMember } from './guarded-member.ts'
 
-const [firstEnd, committed, durable] = [makeZxid(1, 3), makeZxid(2, 1), makeZxid(2, 2)]
+const firstEnd = makeZxid(1, 3)
+const committed = makeZxid(2, 1)
+const durable = makeZxid(2, 2)
 const mark = {
   engine: 'zab',
   epoch: 2,

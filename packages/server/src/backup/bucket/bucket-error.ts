@@ -69,7 +69,8 @@ export class BucketError extends Error {
 
   /** @param action as an IAM policy names it, such as `PutObject` */
   constructor(action: string, error: SdkError) {
-    const [code, status] = [error.code ?? error.name, error.$metadata?.httpStatusCode]
+    const code = error.code ?? error.name
+    const status = error.$metadata?.httpStatusCode
     const kind = (status ?? 0) < 300 ? code : `${code}, HTTP ${status}`
     const remedy = remedyOf(`${action} ${kind}`, error)
     const text = code === 'TimeoutError' ? 'there was no reply in time' : error.message

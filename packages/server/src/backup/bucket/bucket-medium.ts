@@ -38,7 +38,8 @@ export class BucketMedium implements BackupMedium {
   async backupsIn(folder: string): Promise<readonly StoredBackup[]> {
     const backups: StoredBackup[] = []
     for (const name of (await this.list(folder)).filter((each) => backupFolderPattern.test(each))) {
-      const [path, file] = [`${folder}/${name}`, `${folder}/${name}/${manifestName}`]
+      const path = `${folder}/${name}`
+      const file = `${folder}/${name}/${manifestName}`
       const text = await this.#bucket.read(file).then(String, async (error: BucketError) => {
         if (error.code === 'NoSuchKey' || error.code === 'InvalidObjectState') return ''
         // Without the right to list the whole bucket, S3 answers 403 for an absent object.

@@ -68,7 +68,8 @@ export class Bucket {
   /** A download that breaks is resumed, as long as each attempt makes progress. */
   async *get(url: string, pausesMs: readonly number[] = retryPausesMs): AsyncGenerator<Uint8Array> {
     for (let offset = 0, rest = {}; ;) {
-      const [start, input] = [offset, { ...objectAt(url), ...rest }]
+      const start = offset
+      const input = { ...objectAt(url), ...rest }
       const request = () => this.#s3.send('GetObject', (s3) => s3.getObject(input))
       const { Body, ETag } = await withRetries(request, pausesMs)
       try {

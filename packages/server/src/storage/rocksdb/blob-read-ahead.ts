@@ -42,7 +42,9 @@ export class BlobReadAhead {
   /** Reads from the record at `position`, and leaves a cursor after the last record that begins in those bytes. */
   #read(path: string, position: number, length: number): void {
     const bytes = this.#buffer.subarray(0, readQuietly(path, this.#buffer, length, position))
-    let [start, next, keyEnd] = [0, 0, 0]
+    let start = 0
+    let next = 0
+    let keyEnd = 0
     while (next + recordHeadBytes <= bytes.length) {
       const keyLength = bytes.readUInt32LE(next)
       // The footer starts with a larger number.

@@ -15,7 +15,9 @@ const pieceBytes = 1_048_576
 /** The writes that run at the same time. The others wait. */
 const laneCount = 3
 const { O_CREAT, O_DIRECT, O_DSYNC, O_RDONLY, O_WRONLY } = constants
-const [readAt, writeAt, sync] = [promisify(read), promisify(write), promisify(fsync)]
+const readAt = promisify(read)
+const writeAt = promisify(write)
+const sync = promisify(fsync)
 
 /** @param directory a temporary copy of a database, which closing the files removes */
 export function exportedFiles(directory: string): ExportedFiles {

@@ -141,7 +141,8 @@ export class RocksStore implements KeyValueStore {
   *verify(): Generator<number, void> {
     this.#requireOpen()
     const keyCount = this.#property('estimate-num-keys')
-    let [count, sliceEndMs] = [0, performance.now() + verifySliceMs]
+    let count = 0
+    let sliceEndMs = performance.now() + verifySliceMs
     try {
       const blobs = new BlobReadAhead(this.#parts.path)
       for (const key of this.#database.getKeys(sequentialRead)) {

@@ -194,7 +194,8 @@ export function isDatabaseFile(name: string): boolean {
 export async function copyDatabase(from: string, to: string): Promise<void> {
   await mkdir(to)
   for (const name of await readdir(from)) {
-    const [source, target] = [`${from}/${name}`, `${to}/${name}`]
+    const source = `${from}/${name}`
+    const target = `${to}/${name}`
     if (/\.(sst|blob)$/.test(name)) await link(source, target).catch(() => copy(source, target))
     else if (isDatabaseFile(name)) await copy(source, target)
   }

@@ -133,7 +133,8 @@ export class ServerDirectoryPort implements DirectoryPort {
           inodes.push(...(await this.#inodesAt(`${path}/${name}`, known)))
       return inodes
     }
-    const [size, writtenAtMs] = [Number(stats.size), Number(stats.mtimeNs) / 1e6]
+    const size = Number(stats.size)
+    const writtenAtMs = Number(stats.mtimeNs) / 1e6
     // Some file systems report neither blocks nor inodes.
     const bytes = Math.min(size, 512 * Number(stats.blocks) || size)
     const inode = { id: `${stats.dev} ${stats.ino || path}`, bytes, writtenAtMs }

@@ -105,7 +105,9 @@ export class SpaceKeeper {
 
   /** Call this when the replica has loaded its data. Files that are not on a real disk are only purged. */
   start(driver: ReplicaDriver, { hasRealFiles }: { readonly hasRealFiles: boolean }): void {
-    const [port, { ledger }, { replica }] = [this.#port, this, driver]
+    const port = this.#port
+    const { ledger } = this
+    const { replica } = driver
     this.#driver = driver
     this.#hasRealFiles = hasRealFiles
     const keeper = (this.keeper = new DirectoryKeeper({
@@ -274,7 +276,8 @@ export class SpaceKeeper {
 
   #conclude(measured: Measurement): void {
     const { plan, files } = measured
-    const [driver, { isSound, isStuck }] = [this.#driver!, this.keeper!]
+    const driver = this.#driver!
+    const { isSound, isStuck } = this.keeper!
     // A snapshot starts a new log too. Making room must not be what stops the writes.
     const mayRoll = this.#mayWrite(preallocationStepMax, 'log')
     if (isSound && mayRoll && mayPurgeEarly(this.#parts.config)) {
@@ -294,7 +297,8 @@ export class SpaceKeeper {
   }
 
   #isSnapshotDue({ plan, usage, total, files }: Measurement): boolean {
-    const [{ replica }, { config, isStored }] = [this.#driver!, this.#port]
+    const { replica } = this.#driver!
+    const { config, isStored } = this.#port
     const newest = ofKind(files, 'snapshot').at(-1)
     const hasChanged = this.#hasCompacted || replica.lastZxid > (newest?.zxid ?? -1)
     if (this.#isSurveyStale || !hasChanged) return false
@@ -310,9 +314,12 @@ export class SpaceKeeper {
 
   async #compact({ plan, total }: Measurement): Promise<void> {
     const { replica } = this.#driver!
-    const [zxid, startMs, futile] = [replica.lastZxid, performance.now(), this.#futileCompaction]
+    const zxid = replica.lastZxid
+    const startMs = performance.now()
+    const futile = this.#futileCompaction
     if (this.#isCompacting || zxid === futile.zxid || startMs < futile.restsUntilMs) return
-    const [storeBytes, treeBytes] = [replica.storeStatus()?.diskBytes ?? 0, treeBytesOf(replica)]
+    const storeBytes = replica.storeStatus()?.diskBytes ?? 0
+    const treeBytes = treeBytesOf(replica)
     // All groups may compact at once.
     const hasSpace = this.#mayWrite(0) && plan.data.freeBytes >= garbageFactor * total.baseBytes
     if (!hasSpace || storeBytes <= garbageFactor * treeBytes + mebibyte) return

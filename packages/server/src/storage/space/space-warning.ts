@@ -30,7 +30,8 @@ export class SpaceWarning {
       withoutInodes,
     }: { readonly isStuck: boolean; readonly withoutInodes: VolumePlan | undefined },
   ): void {
-    const [config, nowMs] = [this.#config, performance.now()]
+    const config = this.#config
+    const nowMs = performance.now()
     const isAtRisk = Math.min(plan.data.slackBytes, plan.log.slackBytes) < 0
     this.#atRiskSinceMs = isAtRisk ? Math.min(this.#atRiskSinceMs, nowMs) : Infinity
     const isFailing = isStuck || nowMs - this.#atRiskSinceMs >= patienceMs

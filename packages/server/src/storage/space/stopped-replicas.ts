@@ -81,7 +81,8 @@ export class RoomMaker {
 
   /** It tries a write too, because a quota does not show. The server keeps serving meanwhile, unlike during a restart that fails. */
   async #lackIn(directory: string, space: VolumeSpace, { volume, bytes }: Lack): Promise<Lack> {
-    const [{ machine }, { freeBytes, takesFiles }] = [this.#server, space]
+    const { machine } = this.#server
+    const { freeBytes, takesFiles } = space
     if (freeBytes < bytes) return { volume, bytes: bytes - freeBytes }
     // Any file frees an inode.
     if (!takesFiles) return { volume, bytes: 1, isEstimate: true }

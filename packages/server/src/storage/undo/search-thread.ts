@@ -44,7 +44,8 @@ export class SearchThread {
     search: Omit<Search, 'files'>,
     listFiles: () => Promise<UndoSources>,
   ): Promise<FoundValues | 'later'> {
-    const [key, results] = [JSON.stringify(search.wanted), this.#resultByKey]
+    const key = JSON.stringify(search.wanted)
+    const results = this.#resultByKey
     if (this.#running === undefined || this.#running.replies.length === 0)
       for (const abandoned of [...results.keys()].slice(0, -searchCountMax / 2))
         results.delete(abandoned)

@@ -98,11 +98,9 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
       t,
       `${plainPort}${securePort}X509AuthenticationProvider.superUser=CN=bob`,
     )
-    const [owner, admin, plain] = [
-      await open(secure, alice),
-      await open(secure, bob),
-      await open(port),
-    ]
+    const owner = await open(secure, alice)
+    const admin = await open(secure, bob)
+    const plain = await open(port)
     assert.deepEqual(await identitiesOf(owner), ['x509:CN=alice,O=Example'])
     assert.deepEqual(await identitiesOf(admin), ['x509:CN=bob', 'super:CN=bob'])
     assert.equal(await createFor(owner, '/a', 'auth', ''), ErrorCode.Ok)
@@ -126,7 +124,8 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
       t,
       `${securePort}quorate.ssl.crlFile=${crlFile}\nquorate.ssl.reloadIntervalMs=100`,
     )
-    const [revoked, other] = [await open(secure, alice), await open(secure, bob)]
+    const revoked = await open(secure, alice)
+    const other = await open(secure, bob)
     writeFileSync(crlFile, await ca.crl([alice]))
     await until(() => log.lines.some(({ code }) => code === 'TLS_CONNECTIONS_REVOKED'))
     await assert.rejects(revoked.ping())

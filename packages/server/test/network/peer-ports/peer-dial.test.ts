@@ -115,7 +115,8 @@ describe('PeerDial', () => {
   })
 
   it('reports the error of each address when none answers', async () => {
-    const [one, other] = [await unusedAddress(), await unusedAddress()]
+    const one = await unusedAddress()
+    const other = await unusedAddress()
     const reason = await dial([one, other])
     for (const { port } of [one, other])
       assert.match(reason, new RegExp(`127\\.0\\.0\\.1:${port}: connect ECONNREFUSED`))

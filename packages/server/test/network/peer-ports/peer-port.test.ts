@@ -139,10 +139,8 @@ describe('PeerPort', () => {
   it('binds an unavailable address as soon as it becomes free', async () => {
     const { port, unavailable, opened } = peerPort()
     const number = await freePort()
-    const [there, taken] = [
-      { host: '127.0.0.1', port: number },
-      { host: '127.0.0.2', port: number },
-    ]
+    const there = { host: '127.0.0.1', port: number }
+    const taken = { host: '127.0.0.2', port: number }
     const holder = createServer((socket) => socket.destroy())
     await new Promise<void>((resolve) => holder.listen(taken, resolve))
     await port.listen([there, taken])
@@ -189,7 +187,8 @@ describe('PeerPort', () => {
 
   it('survives a move during which an old address fails to bind', async () => {
     const { port, unavailable } = peerPort()
-    const [before, after] = [await freePort(), await freePort()]
+    const before = await freePort()
+    const after = await freePort()
     const foreign = { host: '203.0.113.1', port: before }
     await port.listen([{ host: '127.0.0.1', port: before }, foreign])
     // The failure is on its way, and the only address that was open is closed.
@@ -200,10 +199,8 @@ describe('PeerPort', () => {
 
   it('leaves addresses that are no longer its own', async () => {
     const { port } = peerPort()
-    const [before, then] = [
-      { host: '127.0.0.1', port: await freePort() },
-      { host: '127.0.0.2', port: await freePort() },
-    ]
+    const before = { host: '127.0.0.1', port: await freePort() }
+    const then = { host: '127.0.0.2', port: await freePort() }
     await port.listen([before])
     await port.listen([then])
     assert.equal(await isOpen(before), false)

@@ -104,7 +104,8 @@ async function server(setup: Setup = {}) {
     admitted.promise.then(() => 'admitted'),
     log.until('PEER_TLS_FAILED').then(({ message }) => message),
   ])
-  const [link, received] = [admitted.promise, ended.promise]
+  const link = admitted.promise
+  const received = ended.promise
   return { port, log, sockets, upgrade, memberships, outcome, link, received }
 }
 

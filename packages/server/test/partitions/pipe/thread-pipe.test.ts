@@ -40,8 +40,10 @@ function listen(link: ThreadLink) {
 describe('the pipe between two threads', () => {
   it('forwards bytes for a socket early and only once, while other links wait', async (t) => {
     const { near, far, settled } = connect(t)
-    const [bridged, local] = [far.open(1), far.open(2)]
-    const [sent, kept] = [listen(bridged).chunks, listen(local).chunks]
+    const bridged = far.open(1)
+    const local = far.open(2)
+    const sent = listen(bridged).chunks
+    const kept = listen(local).chunks
     bridged.forward = (bytes) => sent.push(Buffer.from(bytes))
     const links = [near.open(1), near.open(2)]
     for (const letter of 'abc') {
@@ -75,7 +77,8 @@ describe('the pipe between two threads', () => {
   for (const isKept of [false, true])
     it(`takes back the buffer of a long batch ${isKept ? 'unless a socket keeps its bytes' : 'with the next answer'}`, async (t) => {
       const { near, far, settled } = connect(t)
-      const [from, to] = [near.open(1), far.open(1)]
+      const from = near.open(1)
+      const to = far.open(1)
       const written: Uint8Array[] = []
       const socket = { queuedBytes: 0, pause() {}, resume() {}, close() {} }
       const write = (bytes: Uint8Array): boolean => written.push(bytes) > 0 && !isKept
@@ -97,8 +100,10 @@ describe('the pipe between two threads', () => {
 
   it('counts bytes beyond the window as queued until a paused reader resumes', async (t) => {
     const { near, far, settled } = connect(t)
-    const [from, to] = [near.open(1), far.open(1)]
-    const [writer, reader] = [listen(from), listen(to)]
+    const from = near.open(1)
+    const to = far.open(1)
+    const writer = listen(from)
+    const reader = listen(to)
     const bytes = randomBytes(windowBytes + 5)
     to.pause()
     from.write(bytes, 0, bytes.length)
@@ -112,9 +117,12 @@ describe('the pipe between two threads', () => {
 
   it('passes backpressure and the close through a bridge', async (t) => {
     const { near, far, settled } = connect(t)
-    const [from, outer, to] = [near.open(1), far.open(1), near.open(2)]
+    const from = near.open(1)
+    const outer = far.open(1)
+    const to = near.open(2)
     outer.attach(bridge(outer, far.open(2)))
-    const [writer, reader] = [listen(from), listen(to)]
+    const writer = listen(from)
+    const reader = listen(to)
     const bytes = randomBytes(4 * windowBytes)
     to.pause()
     from.write(bytes, 0, bytes.length)

@@ -49,7 +49,8 @@ for (const [name, compression] of [
   ['snapshot.0.snappy', 'snappy'],
 ] as const)
   test(`Apache ZooKeeper's ${name} passes, unless it is changed or truncated`, async () => {
-    const [bytes, path] = [apacheFile(name), `${temporaryDirectory()}/${name}`]
+    const bytes = apacheFile(name)
+    const path = `${temporaryDirectory()}/${name}`
     const scan = (contents: Uint8Array) => {
       writeFileSync(path, contents)
       return scanSnapshot({ path, compression }, unpaced)
@@ -89,7 +90,8 @@ test('padding, repeated records and a write in flight are not damage', async () 
 
 test('a gap is found between files, and at the end of an epoch', async () => {
   assert.match((await reasonIn([logOf([1]), logOf([3])], { upTo: 3 }))!, /after zxid 0x1$/)
-  const [files, upTo] = [[logOf([1, 2]), logOf([epoch + 1])], epoch + 1]
+  const files = [logOf([1, 2]), logOf([epoch + 1])]
+  const upTo = epoch + 1
   assert.equal(await reasonIn(files, { upTo, expectedZxids: [2] }), undefined)
   assert.match((await reasonIn(files, { upTo, expectedZxids: [3] }))!, /after zxid 0x2$/)
 })

@@ -165,7 +165,8 @@ for (const [name, newDirectory] of Object.entries(directories)) {
       abandoned.close()
       const first = await install(directory, { a: 'first' })
       await finished((done) => first.checkpoint(1, done))
-      const [second, third] = [directory.create(), directory.create()]
+      const second = directory.create()
+      const third = directory.create()
       await write(second, { b: 'second' })
       await write(third, { c: 'third' })
       assert.deepEqual(contents(first), { a: 'first' })

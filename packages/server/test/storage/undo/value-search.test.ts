@@ -137,16 +137,15 @@ test('whole logs give each earlier value, and logs with gaps never give a wrong 
       string,
       { czxid: number; mzxid: number; version: number; value: string }
     >()
-    const [bodies, wanted, expected] = [
-      [offsetTo(0)],
-      [] as WantedValue[],
-      [] as (string | undefined)[],
-    ]
+    const bodies = [offsetTo(0)]
+    const wanted = [] as WantedValue[]
+    const expected = [] as (string | undefined)[]
     let offset = 0
     for (const { ops, kind } of history) {
       const zxid = bodies.length + 1 + offset
       const apply = ([path, deletes]: [string, boolean], index: number): TxnBody => {
-        const [node, value] = [nodes.get(path), `${zxid}.${index}`]
+        const node = nodes.get(path)
+        const value = `${zxid}.${index}`
         nodes.set(path, {
           czxid: node?.czxid ?? zxid,
           mzxid: zxid,

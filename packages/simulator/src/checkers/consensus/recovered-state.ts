@@ -134,7 +134,8 @@ function timeoutsProblem(
   seen: TreeView['timeoutMsBySession'],
 ): string | undefined {
   for (const id of new Set([...all.keys(), ...seen.keys()])) {
-    const [expected, found] = [all.get(id), seen.get(id)]
+    const expected = all.get(id)
+    const found = seen.get(id)
     if (expected !== found) return `session ${id} has the timeout ${found}; expected ${expected}`
   }
   return undefined

@@ -118,7 +118,8 @@ export class CommittedChanges {
   #shown(node: ModelNode): ModelNode {
     const { lanes } = this
     if (lanes === singleLane) return node
-    const [czxid, mzxid] = [lanes.shownZxid(node.czxid), lanes.shownZxid(node.mzxid)]
+    const czxid = lanes.shownZxid(node.czxid)
+    const mzxid = lanes.shownZxid(node.mzxid)
     return { ...node, czxid, mzxid, pzxid: lanes.shownZxid(node.pzxid) }
   }
 }
@@ -196,7 +197,10 @@ export function aclVerdict(
   knownCount: number,
   isClosed = (node: ModelNode): boolean => node.isPrivate,
 ): Verdict {
-  let [may, must, own, wasDeletedClosed] = [false, true, change, false]
+  let may = false
+  let must = true
+  let own = change
+  let wasDeletedClosed = false
   for (let at: Change | undefined = change; at !== undefined; at = at.next) {
     const isGone = at.type === 'deleted'
     if (own.type !== 'deleted') own = at

@@ -112,7 +112,8 @@ export class PartitionCheckers {
   commit(group: GroupId, txn: Txn): void {
     const { world, scheduler } = this.#runner
     const commit = this.history.describe(group, txn)
-    const [zxid, text] = [formatZxid(txn.header.zxid), new CommitText(commit)]
+    const zxid = formatZxid(txn.header.zxid)
+    const text = new CommitText(commit)
     scheduler.note(`group${group}`, 'commits index % (%): %', commit.index, zxid, text)
     for (const name of milestonesOf(this.history, commit)) world.reported(`PARTITIONS ${name}`)
     world.observe({ type: 'committing', commit })

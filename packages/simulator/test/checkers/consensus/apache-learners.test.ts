@@ -33,7 +33,8 @@ test('answers in request order are accepted', () => {
 })
 
 test('a write and a sync may not overtake each other on any link', () => {
-  const [sync, write] = [request(OpCode.sync, 2), request(OpCode.create)]
+  const sync = request(OpCode.sync, 2)
+  const write = request(OpCode.create)
   assert.match(
     problemOf([...serving, sync, write, ...committed(OpCode.create)], false),
     /1 earlier requests/,

@@ -35,7 +35,8 @@ test('a server sends votes for one candidate per epoch, unless it loses its disk
 })
 
 test('an acknowledgement follows the entry and the epoch or accepted ballot to disk', () => {
-  const [epoch, entry] = [stores(2, { epoch: 1 }), logs(2, write(1, 1))]
+  const epoch = stores(2, { epoch: 1 })
+  const entry = logs(2, write(1, 1))
   assert.equal(check('raft', epoch, entry, acknowledges), '')
   assert.match(check('raft', epoch, appends(2, write(1, 1)), acknowledges), /durable up to 0/)
   assert.match(check('raft', entry, acknowledges), /in epoch 1 with 0 on its disk/)

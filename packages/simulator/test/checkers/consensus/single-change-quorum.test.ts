@@ -26,7 +26,8 @@ const started = [
 ]
 
 test('a transaction is delivered only when a quorum holds that very entry', () => {
-  const [own, delivers] = [logs(1, write(1, 2)), applies(1, write(1, 2))]
+  const own = logs(1, write(1, 2))
+  const delivers = applies(1, write(1, 2))
   assert.equal(check(started, own, logs(2, write(1, 2)), delivers), '')
   const lacking = /server1 treats 1:2 as committed, but it is durable only on server1 of/
   assert.match(check(started, own, appends(2, write(1, 2)), delivers), lacking)

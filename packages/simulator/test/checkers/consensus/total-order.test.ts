@@ -274,7 +274,8 @@ test('commit-quorum: a reconfiguration is durable on a quorum of both membership
   const delivered = on('server1', applied(next))
   const judge = (...more: Observation[]): string | undefined =>
     judged(commitQuorum, [...start, ...more])
-  const [old, other] = [syncs('server2', epoch + 1), syncs('server5', epoch + 1)]
+  const old = syncs('server2', epoch + 1)
+  const other = syncs('server5', epoch + 1)
   assert.match(judge(old, delivered)!, /durable only on server1 of server1, server4, server5/)
   assert.match(judge(other, delivered)!, /durable only on server1 of server1, server2, server3/)
   assert.equal(judge(old, other, delivered), undefined)

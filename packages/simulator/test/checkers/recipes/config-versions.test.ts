@@ -39,7 +39,8 @@ function rested(value: Setting): Observation {
   return { type: 'rested', client, views: new Map(), items: undefined, config }
 }
 
-const [a, b] = [setting('a'), setting('b', 'a')]
+const a = setting('a')
+const b = setting('b', 'a')
 
 test('config-versions: a version is in the history, and written once', () => {
   assert.equal(judged(versions, written(a, b)), undefined)

@@ -18,7 +18,8 @@ import {
 
 const end = txnOf(2, { type: OpCode.closeSession, paths2Delete: [] }, 0)
 const expiry = [proposed(end), applied(end)]
-const [request, reply] = [invoked(1, ping), replied(1, 1, ping)]
+const request = invoked(1, ping)
+const reply = replied(1, 1, ping)
 
 function problemOf(...observations: Observation[]): string | undefined {
   const begin = [applied(txnOf(1, createSessionBody, 0)), connected()]

@@ -156,11 +156,9 @@ test('a value is withheld exactly if the ACL of that time or the latest one dema
   const tightened = commits([createBody('/a'), setAcl(privateAcl), set('/a'), remove('/a')])
   const read = (...events: StreamEvent[]): string =>
     check([...begun(), ...tightened, ...events.map(streamed)])
-  const [created, revoked, deleted] = [
-    item('created', '/a', 1, undefined),
-    item('acl', '/a', 2, undefined),
-    item('deleted', '/a', 4, undefined),
-  ]
+  const created = item('created', '/a', 1, undefined)
+  const revoked = item('acl', '/a', 2, undefined)
+  const deleted = item('deleted', '/a', 4, undefined)
   assert.equal(read(created, revoked, deleted), 'correct')
   assert.equal(read(createdA, revoked), 'correct')
   assert.match(read({ type: 'syncing' }, { type: 'synced' }, createdA), /may not read it/)

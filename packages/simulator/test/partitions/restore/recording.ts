@@ -115,7 +115,8 @@ export class Recording {
       )
       const firstAfter = (timeMs: number): number =>
         writes.find(({ header }) => header.time > timeMs)?.index ?? Infinity
-      const [low, high] = [firstAfter(toTimeMs - skewMs), firstAfter(toTimeMs)]
+      const low = firstAfter(toTimeMs - skewMs)
+      const high = firstAfter(toTimeMs)
       const indexes = [
         low,
         ...writes.map(({ index }) => index).filter((at) => at > low && at <= high),

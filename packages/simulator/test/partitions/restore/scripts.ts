@@ -6,7 +6,9 @@ import { create } from '../../../src/partitions/workload/areas.ts'
 import { play } from '../play.ts'
 import { Recording } from './recording.ts'
 
-export const [a, b, c] = ['/units/a', '/units/b', '/units/c']
+export const a = '/units/a'
+export const b = '/units/b'
+export const c = '/units/c'
 
 type Script = (recording: Recording, client: ScriptedClient) => Promise<void>
 

@@ -121,7 +121,11 @@ export class NodeCache extends NodeStore {
       const nextHash = extendHash(hash, bytes, cachedEnd, next)
       const slot = super.findHashed(finishHash(nextHash), bytes, start, next)
       if (slot === absent) uncachedEnd = next
-      else [nearest, hash, cachedEnd] = [slot, nextHash, next]
+      else {
+        nearest = slot
+        hash = nextHash
+        cachedEnd = next
+      }
     }
     return nearest
   }

@@ -110,7 +110,8 @@ export class StoredOwnerIndex implements OwnerIndex {
     const count = this.ephemeralCountOf(session)
     if (count * slotsPerEntry < states.end) return undefined
     this.#store.requireHealthy()
-    const [high, low] = [sessionIdHigh(session) | 0, sessionIdLow(session) | 0]
+    const high = sessionIdHigh(session) | 0
+    const low = sessionIdLow(session) | 0
     const nodes: number[] = []
     for (let slot = 0; slot < states.end; slot++) {
       if (slot % slotsPerEntry === 0) cache.progressed()

@@ -23,7 +23,8 @@ const isIn = ({ start, end }: KeyRange, key: Uint8Array): boolean =>
   compareKeys(start, key) <= 0 && compareKeys(key, end) < 0
 
 test('a long parent path or name is abbreviated by its SHA-256', () => {
-  const [parent, last] = ['p'.repeat(600), 'n'.repeat(300)]
+  const parent = 'p'.repeat(600)
+  const last = 'n'.repeat(300)
   const parts = [
     utf8Encode('#'),
     hash(`/${parent}`),

@@ -48,7 +48,8 @@ export function possibleSemaphore(path: string, names: readonly string[]): Candi
  * created between the two listings is not mistaken for granted.
  */
 async function readCuratorSemaphore(zk: UserClient, path: string): Promise<Recognized | undefined> {
-  const [leasesPath, locksPath] = [childPath(path, 'leases'), childPath(path, 'locks')]
+  const leasesPath = childPath(path, 'leases')
+  const locksPath = childPath(path, 'locks')
   const names = await childrenOf(zk, leasesPath)
   if (names === 'missing') return undefined
   const leases = (await queueOf(zk, leasesPath, names, [leaseKind]))?.filter(hasKnownName)

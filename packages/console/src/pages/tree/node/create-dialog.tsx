@@ -32,7 +32,7 @@ export function CreateDialog({ parent, parentAcl, onCreated, onClose }: CreateDi
   const write = useWrite(() => undefined)
   const { bytes } = checkValue(content)
   const path = childPath(parent, name)
-  const [sequential, container] = [kind === 'Sequential', kind === 'Container']
+  const sequential = kind === 'Sequential'
   const canCreate = bytes !== undefined && (name !== '' || sequential)
   const create = (event: Event): void => {
     event.preventDefault()
@@ -42,7 +42,7 @@ export function CreateDialog({ parent, parentAcl, onCreated, onClose }: CreateDi
         value: valueOf(bytes),
         acl: acls.get(access),
         sequential,
-        container,
+        container: kind === 'Container',
       }
       const created = await request<WrittenNode>('v1/node', {
         method: 'POST',

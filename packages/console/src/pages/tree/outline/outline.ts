@@ -30,7 +30,8 @@ export class Outline {
 
   /** The row of the cursor, or of its nearest ancestor that has a row. */
   cursorRow(): Row {
-    const [rows, cursor] = [this.rows.value, this.cursor.value]
+    const rows = this.rows.value
+    const cursor = this.cursor.value
     if (typeof cursor === 'number') return rows.at(Math.min(cursor, rows.count - 1))
     const indexes = [...ancestorsOf(cursor), cursor].map((path) => rows.indexOf(path))
     return rows.at(indexes.findLast((index) => index !== undefined) ?? 0)

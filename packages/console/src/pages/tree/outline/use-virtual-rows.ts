@@ -36,7 +36,8 @@ export function useVirtualRows(element: RefObject<HTMLElement>, count: number): 
   const top = Math.min(scrollTop * scale, Math.max(0, fullHeight - viewHeight))
   const scrollTo = (index: number): void => {
     const view = element.current!
-    const [now, highest] = [view.scrollTop * scale, index * rowHeight]
+    const now = view.scrollTop * scale
+    const highest = index * rowHeight
     const lowest = highest + rowHeight - view.clientHeight
     const isFar = Math.abs(now - highest) > 2 * view.clientHeight
     const wanted = isFar ? (highest + lowest) / 2 : Math.min(highest, Math.max(lowest, now))

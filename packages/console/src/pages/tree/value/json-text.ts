@@ -15,7 +15,9 @@ export function jsonProblem(text: string): string | undefined {
 /** @returns the same text if it is not JSON, or is nested too deeply to indent */
 export function indentJson(text: string): string {
   if (jsonProblem(text) !== undefined) return text
-  let [result, depth, isAfterOpening] = ['', 0, false]
+  let result = ''
+  let depth = 0
+  let isAfterOpening = false
   const newLine = (): string => `\n${'  '.repeat(depth)}`
   for (const [part] of text.matchAll(token)) {
     const isClosing = part === '}' || part === ']'

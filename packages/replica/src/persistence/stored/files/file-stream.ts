@@ -184,7 +184,8 @@ export class FileStreamParser {
     if (this.changes.bytes + reader.remaining > bufferedBytesMax)
       throw new StoreCopyError(`the unwritten changes exceed ${bufferedBytesMax} bytes`)
     while (reader.remaining > 0) {
-      const [key, value] = [reader.readBuffer(), reader.readBuffer()]
+      const key = reader.readBuffer()
+      const value = reader.readBuffer()
       if (key === null || key.length === 0 || key.length > keyLengthMax)
         refuse(`a key must have 1 to ${keyLengthMax} bytes`)
       if (value === null) this.changes.delete(key)
@@ -193,7 +194,9 @@ export class FileStreamParser {
   }
 
   #takePiece(reader: JuteReader): void {
-    const [name, sizeBytes, position] = [shortText(reader), reader.readLong(), reader.readLong()]
+    const name = shortText(reader)
+    const sizeBytes = reader.readLong()
+    const position = reader.readLong()
     const bytes = reader.bytes.subarray(reader.position, reader.end)
     if (!plainName.test(name)) refuse(`${JSON.stringify(name)} is not a valid file name`)
     if (!this.#names.has(name)) {

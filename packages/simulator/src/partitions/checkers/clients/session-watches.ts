@@ -101,7 +101,8 @@ export class SessionWatches {
 
   /** Whether an event that grants withheld may have used up this one-shot watch by the index. */
   mayBeSpent(kind: WatchKind, path: string, upTo: number = Infinity): boolean {
-    const [watch, rights] = [this.byKind[kind].get(path), this.#rights]
+    const watch = this.byKind[kind].get(path)
+    const rights = this.#rights
     if (watch === undefined || rights === undefined) return false
     return this.#tree
       .changesOf(path)
