@@ -143,7 +143,7 @@ end:
     }
   :: d_step {
       leads && isUnlinked[self] && !mayVote(self) -> isUnlinked[self] = false;
-#ifndef WITHOUT_REPAIRED_TAIL /* LearnerSync, Admission */
+#ifndef WITHOUT_REPAIRED_TAIL /* LearnerSync, VoteRestoration */
       repairedAt[self] = proposed
 #else
       repairedAt[self] = committed

@@ -29,7 +29,7 @@ bool isDeposed
 byte deposedAge
 byte deposedTimeoutMax /* What that leader can grant without a commit. */
 
-/* The connection, as SessionLeases sees it. */
+/* The connection, as ConnectionLeases sees it. */
 mtype connection = none /* none, sent, accepted, open */
 mtype round = none      /* none, sent, touched, answered */
 byte ownTimeout
@@ -122,7 +122,7 @@ inline takeReceipt() {
   fi
 }
 
-/* SessionLeases.termEnded. The connection is held, for any time, and resumed. */
+/* ConnectionLeases.termEnded. The connection is held, for any time, and resumed. */
 inline joinNewLeader() {
   isDeposed = false; deposedAge = 0; deposedTimeoutMax = 0
   if

@@ -87,7 +87,7 @@ export type { FoundValues, ValueArchive, WantedValue } from './change-journal/va
 export { unlessMalformed } from './malformed-record.ts'
 export { journalSettingsOf } from './change-journal/journal-settings.ts'
 export * from './directory/data-directory.ts'
-export * from './directory/directory-keeper.ts'
+export * from './directory/directory-manager.ts'
 export { runTask } from './directory/disk-task.ts'
 export * from './directory/make-room.ts'
 export * from './directory/space-ledger.ts'

@@ -71,11 +71,11 @@ export {
 export { dynamicFilePath, formatDynamicFile, type MembershipFiles } from '@quorate/config/internal'
 export { FileMembershipStore } from './membership-store/file-membership-store.ts'
 export { DataLock, lockDirectories, type Releasable } from './storage/data-lock.ts'
-export type { ObservedRole } from './diagnosis/role-history.ts'
+export type { ObservedRole } from './diagnosis/role-periods.ts'
 export type { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
 export type { ElectionEvent, StallEvent } from './diagnosis/server-events.ts'
 export { lastContactOf } from './diagnosis/session-cause.ts'
-export { type EndedSession, lastConnectionOf } from './diagnosis/session-history.ts'
+export { type EndedSession, lastConnectionOf } from './diagnosis/session-records.ts'
 export type { Machine } from './machine.ts'
 export type {
   EnsembleView,

@@ -9,7 +9,7 @@ import type { ReplicaOptions, ServerReplica, ServerReplicaParts } from '@quorate
 import type { AgentFactory } from './autopilot/agent-factory.ts'
 import { recordFailedLogin } from './audit/peer-logins.ts'
 import { BackupSwitch } from './backup/backup-switch.ts'
-import { LoadHistory } from './diagnosis/load-history.ts'
+import { LoadSamples } from './diagnosis/load-samples.ts'
 import { MemberReports } from './diagnosis/member-reports.ts'
 import { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
 import { type SyncMode, SyncPolicy } from './disk/sync-mode.ts'
@@ -38,7 +38,7 @@ import { type Machine, thisMachine } from './machine.ts'
 import { Maintenance } from './maintenance/maintenance.ts'
 import { withinBudget } from './memory/memory-budget.ts'
 import { MemoryMonitor } from './memory/memory-monitor.ts'
-import { DigestHistory, ObservedHistory } from './monitoring/digest-history.ts'
+import { DigestSamples, ObservedHistory } from './monitoring/digest-samples.ts'
 import { ServerHealth } from './monitoring/server-health.ts'
 import { ServerProgress } from './monitoring/server-progress.ts'
 import { ServerInspection } from './monitoring/server-inspection.ts'
@@ -75,7 +75,7 @@ export class Server implements RunningServer {
   readonly #log: LogSink<LogCode>
   readonly #meters = new ServerMeters(monotonicMs())
   readonly #stopped = new AbortController()
-  readonly #digests = new DigestHistory()
+  readonly #digests = new DigestSamples()
   readonly #syncPolicy = new SyncPolicy(() => this.#clientPort.connectionCount)
   readonly #memory: MemoryMonitor
   readonly #reports: ServerReports
@@ -297,7 +297,7 @@ export class Server implements RunningServer {
       this.#clientPort.openConnection(peer, listener)
     const latencies = this.#partitions?.node.gateway.traffic.requestLatencies
     const metrics = new ServerMetrics(driver.replica, inspection, this.#security, latencies)
-    const loadHistory = new LoadHistory(inspection, metrics)
+    const loadHistory = new LoadSamples(inspection, metrics)
     const records = { diagnosis: this.#diagnosis, inspection, loadHistory, partitions }
     return {
       ...(ensemble &&

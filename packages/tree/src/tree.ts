@@ -31,7 +31,7 @@ import { NodeReader } from './store/node-reader.ts'
 import { Reclaimer, type Reclamation } from './store/reclaimer.ts'
 import { configPath } from './prepare/reserved-paths.ts'
 import { Preparer } from './prepare/preparer.ts'
-import { QuotaKeeper } from './quota/quota-keeper.ts'
+import { QuotaManager } from './quota/quota-manager.ts'
 import type { PreparerOptions } from './prepare/request-context.ts'
 import type { DigestHalves, SnapshotImage, TreeLoader } from './snapshot/snapshot-image.ts'
 import type { SessionEnd } from './sessions/session-ends.ts'
@@ -96,7 +96,7 @@ export class Tree extends DeprecatedTreeMembers {
   /** Frees the memory of deleted nodes and removed watches, which invalidates node handles. It is unsupported, and may change in any release. */
   readonly reclaimer: Reclaimer
   readonly #state: TreeState
-  readonly #quotas: QuotaKeeper
+  readonly #quotas: QuotaManager
   readonly #applier: TxnApplier
   readonly #options: TreeOptions
   readonly #reader: JuteReader
@@ -111,7 +111,7 @@ export class Tree extends DeprecatedTreeMembers {
     this.#state = this.storage?.state ?? new TreeState(platform, options.extendedTypesEnabled)
     this.znodes = new NodeReader(this.#state)
     this.reclaimer = new Reclaimer(() => this.#reclaim(), platform)
-    this.#quotas = new QuotaKeeper(this.#state, platform, ({ path, limits, use }) =>
+    this.#quotas = new QuotaManager(this.#state, platform, ({ path, limits, use }) =>
       options.softQuotaExceeded?.({
         path: platform.utf8Decode(path, 0, path.length),
         limits: `count=${limits.count},bytes=${limits.bytes}`,

@@ -4,7 +4,7 @@ import type { Membership } from '@quorate/consensus'
 import type { LeavePlan } from '../autopilot/step.ts'
 import type { Registry } from '../registry/registry.ts'
 import { recordOf, type RegistryState } from '../registry/registry-state.ts'
-import { admit } from './admission.ts'
+import { admit } from './join-handler.ts'
 import type { JoinCaller } from './caller.ts'
 import { JoinError } from './join-error.ts'
 import type {

@@ -11,8 +11,8 @@ import { type GroupRecord, rootGroup } from '../model/records.ts'
 import { decideLeaders } from './decisions/decide-leaders.ts'
 import { decideLoad } from './decisions/decide-load.ts'
 import { decideReplicas } from './decisions/decide-replicas.ts'
-import { HostingHistory } from './hosting-history.ts'
-import { LoadHistory } from './load-history.ts'
+import { HostingTimers } from './hosting-timers.ts'
+import { LoadWindow } from './load-window.ts'
 import { type BalancerParts, StepRunner } from './step-runner.ts'
 import type { HostingStep, LeaderMove, LoadStep, Obstacle } from './decisions/step.ts'
 import { Survey } from './survey.ts'
@@ -28,8 +28,8 @@ interface SampledGroup {
 export class Balancer {
   readonly #parts: BalancerParts
   readonly #survey: Survey
-  readonly #hosting: HostingHistory
-  readonly #load: LoadHistory
+  readonly #hosting: HostingTimers
+  readonly #load: LoadWindow
   readonly #runner: StepRunner
   #timer: Appointment | undefined
   #dueAtMs = 0
@@ -38,8 +38,8 @@ export class Balancer {
   constructor(parts: BalancerParts) {
     this.#parts = parts
     this.#survey = new Survey(parts)
-    this.#hosting = new HostingHistory(parts.settings.balanceIntervalMs)
-    this.#load = new LoadHistory(parts.settings)
+    this.#hosting = new HostingTimers(parts.settings.balanceIntervalMs)
+    this.#load = new LoadWindow(parts.settings)
     this.#runner = new StepRunner(parts, () => this.#isStopped)
   }
 

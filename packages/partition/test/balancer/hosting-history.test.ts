@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { HostingHistory } from '../../src/balancer/hosting-history.ts'
+import { HostingTimers } from '../../src/balancer/hosting-timers.ts'
 import type { GroupStatus } from '../../src/model/commands.ts'
 
 const intervalMs = 1_000
 
 function observe(
-  history: HostingHistory,
+  history: HostingTimers,
   intervals: number,
   caughtUp: readonly number[],
   change?: { add: number },
@@ -35,7 +35,7 @@ function observe(
 }
 
 test('a server is ready after one interval in sync, and has failed after sixty without', () => {
-  const history = new HostingHistory(intervalMs)
+  const history = new HostingTimers(intervalMs)
   const healthAt = (intervals: number, caughtUp: readonly number[]): string[] =>
     observe(history, intervals, caughtUp).servers.map(({ health }) => health)
   assert.deepEqual(healthAt(0, [2]), ['unsettled', 'unsettled', 'unsettled'])
@@ -44,7 +44,7 @@ test('a server is ready after one interval in sync, and has failed after sixty w
 })
 
 test('the pause doubles after each transfer of a group whose leader does not change', () => {
-  const history = new HostingHistory(intervalMs)
+  const history = new HostingTimers(intervalMs)
   const attempts: number[] = []
   for (let now = 0; now < 2_000; now++) {
     const { isLeaderCoolingDown } = observe(history, now, [2]).groups[0]
@@ -54,7 +54,7 @@ test('the pause doubles after each transfer of a group whose leader does not cha
 })
 
 test('a change of replicas is overdue after sixty intervals', () => {
-  const history = new HostingHistory(intervalMs)
+  const history = new HostingTimers(intervalMs)
   const overdue = [5, 64, 65].map(
     (now) => observe(history, now, [2], { add: 2 }).groups[0].isChangeOverdue,
   )

@@ -18,7 +18,7 @@ import {
   type JournalPosition,
   sizeOf,
 } from './chunk.ts'
-import { ChunkKeeper, type ChunkKeeperParts } from './chunk-keeper.ts'
+import { ChunkManager, type ChunkManagerParts } from './chunk-manager.ts'
 import type { ChunkList } from './chunk-list.ts'
 import { ChunkWriter } from './chunk-writer.ts'
 import type { DeleteRun } from './delete-runs.ts'
@@ -28,7 +28,7 @@ import { type JournalSettings, journalSettingsOf } from './journal-settings.ts'
 import type { LendingLog } from './log-loans.ts'
 import { ReplayCheck } from './replay-check.ts'
 
-export interface ChangeJournalParts extends ChunkKeeperParts {
+export interface ChangeJournalParts extends ChunkManagerParts {
   readonly group?: JournalHooks | undefined
 }
 
@@ -53,7 +53,7 @@ export class ChangeJournal extends JournalQueries {
   /** Changes whenever a new chunk is opened. */
   chunkNumber = 0
   protected readonly parts: ChangeJournalParts
-  protected readonly keeper: ChunkKeeper
+  protected readonly manager: ChunkManager
   protected readonly chunks: ChunkList
   readonly #writer: ChunkWriter
   #chunkBytes: number
@@ -73,12 +73,12 @@ export class ChangeJournal extends JournalQueries {
     super()
     const { group } = parts
     this.parts = parts
-    this.keeper = new ChunkKeeper(
+    this.manager = new ChunkManager(
       parts,
       () => this.#writeOpenChunk(),
       () => this.stopBorrowing(),
     )
-    this.chunks = this.keeper.chunks
+    this.chunks = this.manager.chunks
     this.#chunkBytes = parts.settings.chunkBytes
     this.#writer = new ChunkWriter(
       parts.platform,
@@ -126,7 +126,7 @@ export class ChangeJournal extends JournalQueries {
 
   /** Someone reads the changes, so for a while their values are recorded too. */
   stopBorrowing(): void {
-    this.keeper.loans?.pause()
+    this.manager.loans?.pause()
     this.#writer.loan = undefined
   }
 
@@ -135,14 +135,14 @@ export class ChangeJournal extends JournalQueries {
    * @returns false if there is no gap, or if the bytes are damaged or do not lead to it
    */
   importChunk(exported: Uint8Array): boolean {
-    if (this.gap === undefined || !this.keeper.import(exported)) return false
+    if (this.gap === undefined || !this.manager.import(exported)) return false
     this.sealedEntry ??= this.chunks.lastEntry(this.open!.from.zxid)
     return true
   }
 
   /** Gives up the {@link gap}, and drops the changes before it. */
   closeGap(): void {
-    if (this.open !== undefined) this.keeper.closeGap()
+    if (this.open !== undefined) this.manager.closeGap()
   }
 
   /** The next tick removes what exceeds the new limits. */
@@ -150,11 +150,11 @@ export class ChangeJournal extends JournalQueries {
     const { chunkBytes, heavyBytesPerSecond } = journalSettingsOf(limits)
     Object.assign(this.parts.settings, limits, { chunkBytes, heavyBytesPerSecond })
     this.#chunkBytes = chunkBytes
-    this.keeper.measureDisk()
+    this.manager.measureDisk()
   }
 
   status(): JournalStatus {
-    const { files, index } = this.keeper
+    const { files, index } = this.manager
     const { cachedBytes, live, readCount } = this.chunks
     return {
       memoryBytes: cachedBytes + index.bytes + this.#writer.content.bytes.length,
@@ -170,8 +170,8 @@ export class ChangeJournal extends JournalQueries {
 
   /** Reads the files. Call it before the first tree is loaded. Without a log, no term may start. */
   start(log?: LendingLog): void {
-    const { loans } = this.keeper
-    this.keeper.load()
+    const { loans } = this.manager
+    this.manager.load()
     if (loans === undefined || log === undefined) return
     loans.log = log
     this.chunks.remove(loans.orphansAmong(this.chunks.all))
@@ -179,12 +179,12 @@ export class ChangeJournal extends JournalQueries {
 
   /** The log's files may change until the next term starts. */
   leaveLog(): void {
-    if (this.keeper.loans !== undefined) this.keeper.loans.isLogOpen = false
+    if (this.manager.loans !== undefined) this.manager.loans.isLogOpen = false
   }
 
   /** The changes whose values were only in the log become a part of the gap before the new tree. */
   logRemoved(): void {
-    const { loans } = this.keeper
+    const { loans } = this.manager
     if (loans !== undefined) this.chunks.remove(this.chunks.all.filter(loans.isBorrowing))
   }
 
@@ -209,7 +209,7 @@ export class ChangeJournal extends JournalQueries {
       // After a restart, only this chunk would show that recording can resume here.
       if (!this.#isTreeExact && this.#isUnsealed()) this.#writeOpenChunk()
     }
-    if (this.keeper.loans !== undefined) this.keeper.loans.isLogOpen = true
+    if (this.manager.loans !== undefined) this.manager.loans.isLogOpen = true
   }
 
   /**
@@ -218,7 +218,7 @@ export class ChangeJournal extends JournalQueries {
    */
   flush(done: () => void = () => {}): void {
     const { driver, settings } = this.parts
-    const files = this.keeper.writableFiles
+    const files = this.manager.writableFiles
     if (files === undefined) return done()
     if (this.#isUnsealed()) this.#nextChunk()
     const isSynced = driver.monotonicMs - this.#flushedMs >= settings.syncIntervalMs
@@ -231,22 +231,22 @@ export class ChangeJournal extends JournalQueries {
   }
 
   ticked(): void {
-    const keeper = this.keeper
+    const manager = this.manager
     if (this.open === undefined) return
-    keeper.measureDisk()
-    const isOld = this.parts.driver.wallMs - this.#segmentMs >= keeper.segmentMs
+    manager.measureDisk()
+    const isOld = this.parts.driver.wallMs - this.#segmentMs >= manager.segmentMs
     const isFull =
-      this.#writer.length >= this.#chunkBytes || this.#segmentBytes >= keeper.segmentBytes
+      this.#writer.length >= this.#chunkBytes || this.#segmentBytes >= manager.segmentBytes
     if (this.open.loan?.valuesLength === 0) this.open.loan = this.#writer.loan = undefined
     if (isOld || isFull || this.open.loan !== undefined) this.#nextChunk(isOld)
     else if (this.#isDirty) this.#writeOpenChunk()
-    keeper.retain()
-    if (this.chunks.firstLiveIndex > 0 && this.gap === undefined) keeper.closeGap()
-    keeper.loans?.freeMemory()
-    const due = keeper.writableFiles && keeper.loans!.dueSegmentOf(this.chunks.all)
+    manager.retain()
+    if (this.chunks.firstLiveIndex > 0 && this.gap === undefined) manager.closeGap()
+    manager.loans?.freeMemory()
+    const due = manager.writableFiles && manager.loans!.dueSegmentOf(this.chunks.all)
     if (due === undefined) return
-    if (due === keeper.files!.current('own')?.number) this.#nextChunk(true)
-    else keeper.loans!.copyValues(this.chunks.withLoanIn(due), () => this.chunks.loseValuesIn(due))
+    if (due === manager.files!.current('own')?.number) this.#nextChunk(true)
+    else manager.loans!.copyValues(this.chunks.withLoanIn(due), () => this.chunks.loseValuesIn(due))
   }
 
   /** Starts the last write. It need not complete, because the next start replays what the files lack. */
@@ -258,7 +258,7 @@ export class ChangeJournal extends JournalQueries {
   /** Nothing more is written or called. */
   abandon(): void {
     this.leaveLog()
-    this.keeper.abandon()
+    this.manager.abandon()
   }
 
   /** Whether the open chunk has entries, or has passed transactions that changed nothing. */
@@ -317,7 +317,7 @@ export class ChangeJournal extends JournalQueries {
     }
     if (writer.isEntryIndexed) {
       open.isIndexed = true
-      this.keeper.index.add(writer.content, { after: open.lastZxid, until: position.zxid })
+      this.manager.index.add(writer.content, { after: open.lastZxid, until: position.zxid })
     }
     open.entriesEnd = writer.endEntry(position)
     open.lastZxid = position.zxid
@@ -349,7 +349,7 @@ export class ChangeJournal extends JournalQueries {
     const open = this.#openChunk(last ?? { ...position }, last ? before!.lastMs : nowMs)
     this.#sealedZxid = last === undefined ? 0 : position.zxid
     this.#replay = undefined
-    this.keeper.resume(open)
+    this.manager.resume(open)
     this.sealedEntry = this.chunks.lastEntry(position.zxid)
   }
 
@@ -376,21 +376,21 @@ export class ChangeJournal extends JournalQueries {
   #nextChunk(endsSegment = false): void {
     const sealed = this.#seal()
     const { to, lastZxid, lastMs } = sealed
-    if (endsSegment || this.#segmentBytes >= this.keeper.segmentBytes) this.#startSegment()
+    if (endsSegment || this.#segmentBytes >= this.manager.segmentBytes) this.#startSegment()
     this.chunks.insert(this.#openChunk({ ...to, zxid: lastZxid }, lastMs))
-    const { writableFiles, loans, segmentBytes } = this.keeper
+    const { writableFiles, loans, segmentBytes } = this.manager
     this.open!.loan = this.#writer.loan =
       writableFiles && loans!.next(sizeOf(sealed), this.#tree!.lastZxid)
     this.#loanBytesMax = Math.min(
       chunksPerLoan * this.#chunkBytes,
       segmentBytes - this.#segmentBytes,
     )
-    if (this.#segmentBytes === 0) this.keeper.retain()
-    else this.keeper.evict()
+    if (this.#segmentBytes === 0) this.manager.retain()
+    else this.manager.evict()
   }
 
   #startSegment(): void {
-    this.keeper.files?.roll('own')
+    this.manager.files?.roll('own')
     this.#writer.segmentZxid = this.position.zxid
     this.#segmentBytes = 0
     this.#segmentMs = Infinity
@@ -398,7 +398,7 @@ export class ChangeJournal extends JournalQueries {
 
   #seal(): Chunk {
     const chunk = this.open!
-    if (chunk.loan !== undefined) this.keeper.loans!.updatePlace(chunk.loan)
+    if (chunk.loan !== undefined) this.manager.loans!.updatePlace(chunk.loan)
     const bytes = this.#writer.encode(chunk)
     this.open = undefined
     this.#isDirty = false
@@ -407,7 +407,7 @@ export class ChangeJournal extends JournalQueries {
     if (chunk.loan?.valuesLength === 0) chunk.loan = undefined
     this.#segmentBytes += sizeOf(chunk)
     chunk.to = this.end
-    this.keeper.writableFiles?.append(chunk, bytes)
+    this.manager.writableFiles?.append(chunk, bytes)
     // Reusing one buffer keeps it in the CPU's cache. A reader finds the chunk in the operating system's.
     const isWritten = chunk.place?.isWritten === true
     if (isWritten) chunk.content = undefined
@@ -424,7 +424,7 @@ export class ChangeJournal extends JournalQueries {
   #writeOpenChunk(): void {
     if (this.open === undefined) return
     this.#isDirty = false
-    this.keeper.writableFiles?.writeOpenChunk(this.#writer.encode(this.open).slice())
+    this.manager.writableFiles?.writeOpenChunk(this.#writer.encode(this.open).slice())
   }
 }
 

@@ -10,7 +10,7 @@ import {
   type JournalMarker,
   type JournalPosition,
 } from './chunk.ts'
-import type { ChunkKeeper, ChunkKeeperParts } from './chunk-keeper.ts'
+import type { ChunkManager, ChunkManagerParts } from './chunk-manager.ts'
 import type { ChunkList } from './chunk-list.ts'
 import type { DeletedNode } from './journal-index.ts'
 import { JournalReader, type PathTest } from './journal-reader.ts'
@@ -20,8 +20,8 @@ import type { ValueArchive } from './value-archive.ts'
 export type PositionCheck = 'ok' | 'ahead' | 'expired' | 'foreign' | 'gap'
 
 export abstract class JournalQueries {
-  protected abstract readonly parts: ChunkKeeperParts
-  protected abstract readonly keeper: ChunkKeeper
+  protected abstract readonly parts: ChunkManagerParts
+  protected abstract readonly manager: ChunkManager
   protected abstract readonly chunks: ChunkList
   /** Whether someone fills or closes each {@link gap}. If not, the changes before a gap are dropped at the next tick. */
   keepsGaps = false
@@ -57,18 +57,18 @@ export abstract class JournalQueries {
 
   /** The total that has been read from the files. */
   get readBytes(): number {
-    return this.chunks.readBytes + (this.keeper.loans?.readBytes ?? 0)
+    return this.chunks.readBytes + (this.manager.loans?.readBytes ?? 0)
   }
 
   /** The size of the journal's own files. */
   get fileBytes(): number {
-    const { files } = this.keeper
+    const { files } = this.manager
     return files === undefined ? 0 : files.bytes - files.borrowedBytes
   }
 
   /** A purge must keep the log from this transaction on. */
   get neededLogZxid(): Zxid {
-    const { loans } = this.keeper
+    const { loans } = this.manager
     return (loans && this.chunks.all.find(loans.isBorrowing))?.loan!.afterZxid ?? Infinity
   }
 
@@ -92,12 +92,12 @@ export abstract class JournalQueries {
 
   /** The markers after {@link begin}, oldest first. */
   get markers(): readonly JournalMarker[] {
-    return this.keeper.index.markers
+    return this.manager.index.markers
   }
 
   /** {@link begin}, if the changes before it should be copied from another server. */
   get gap(): JournalPosition | undefined {
-    const { isGapOpen, writableFiles } = this.keeper
+    const { isGapOpen, writableFiles } = this.manager
     if (!this.keepsGaps || !isGapOpen || this.open === undefined) return undefined
     return this.begin.zxid > 0 && writableFiles !== undefined ? this.begin : undefined
   }
@@ -111,7 +111,7 @@ export abstract class JournalQueries {
   /** Runs code that reads this journal, which otherwise blocks for the chunks that are not in memory. See {@link FetchedDisk}. */
   attempt<T>(read: () => T, view: FetchedDisk | undefined = this.newView()): T | 'missed' {
     if (view === undefined) return read()
-    const files = this.keeper.files!
+    const files = this.manager.files!
     assertInvariant(files.view === undefined, 'reads of the journal are not nested')
     files.view = view
     try {
@@ -128,7 +128,7 @@ export abstract class JournalQueries {
     if (result !== 'missed') return done(result)
     const fetch = (ended: () => void): void =>
       view!.fetch(() => {
-        if (this.keeper.files!.isAbandoned) return
+        if (this.manager.files!.isAbandoned) return
         result = this.attempt(read, view)
         if (result === 'missed') fetch(ended)
         else ended()
@@ -204,7 +204,7 @@ export abstract class JournalQueries {
     pathEnd: number,
     czxid = 0,
   ): DeletedNode | undefined {
-    const { index } = this.keeper
+    const { index } = this.manager
     if (!index.hasDeletions) return undefined
     return index.find(this.parts.platform.utf8Decode(bytes, pathStart, pathEnd), czxid)
   }

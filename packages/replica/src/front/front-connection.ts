@@ -32,7 +32,7 @@ import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import { ReplyAccount } from './reply-account.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
-import { SessionLease, type SessionLeases } from '../sessions/session-leases.ts'
+import { ConnectionLease, type ConnectionLeases } from '../sessions/connection-leases.ts'
 import { type SharedBody, UnreadBodies } from './shared-replies.ts'
 import { thresholdDefaults, type Thresholds } from './thresholds.ts'
 
@@ -46,7 +46,7 @@ export interface FrontHost {
   readonly isCrowded?: boolean
   readonly thresholds?: Thresholds
   readonly gate?: AccessGate
-  readonly leases?: SessionLeases<FrontConnection>
+  readonly leases?: ConnectionLeases<FrontConnection>
   /** The connection has output, which must be flushed before the event-loop iteration ends. */
   outputAppeared(connection: FrontConnection): void
   replyEnded(lengthBytes: number): void
@@ -85,7 +85,7 @@ export abstract class FrontConnection implements ConnectionView {
   /** Whether input is being read and, if not, why. */
   readonly flow: FlowControl = new FlowControl(this)
   /** They are for Quorate's own use. */
-  readonly lease: SessionLease = new SessionLease()
+  readonly lease: ConnectionLease = new ConnectionLease()
   readonly replyAccount: ReplyAccount = new ReplyAccount()
   /** Its state in admission. It is for Quorate's own use, and is set when the connection is accepted. */
   admitted!: AdmittedClient

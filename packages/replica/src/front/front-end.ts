@@ -22,7 +22,7 @@ import type { FrontStats } from './front-stats.ts'
 import { ReplyBuffers } from './reply-buffers.ts'
 import type { RequestTracer } from './request-tracer.ts'
 import type { Frame } from './request-view.ts'
-import { type LeasePorts, SessionLeases } from '../sessions/session-leases.ts'
+import { type LeasePorts, ConnectionLeases } from '../sessions/connection-leases.ts'
 import { SharedReplies } from './shared-replies.ts'
 import { SilentConnections } from './silent-connections.ts'
 import { thresholdDefaults, type Thresholds } from './thresholds.ts'
@@ -68,7 +68,7 @@ export interface Backend<Connection>
 export class FrontEnd<Connection extends FrontConnection> implements Required<FrontHost> {
   readonly admission: Admission
   readonly gate: AccessGate
-  readonly leases: SessionLeases<Connection>
+  readonly leases: ConnectionLeases<Connection>
   readonly buffers: ReplyBuffers = new ReplyBuffers()
   readonly replies: SharedReplies
   readonly stats: FrontStats
@@ -112,7 +112,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
       memory: options.memory,
       thresholds: this.thresholds,
     })
-    this.leases = new SessionLeases({
+    this.leases = new ConnectionLeases({
       ...backend,
       queuedReplyBytesMax: options.queuedReplyBytesMax,
       drained: (connection) => this.drained(connection),

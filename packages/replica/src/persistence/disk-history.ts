@@ -51,10 +51,10 @@ import {
 } from './history-log-reader.ts'
 import type { MemberHistory } from './member-history.ts'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
-import { MemoryTreeKeeper } from './memory-tree-keeper.ts'
+import { MemoryTreeManager } from './memory-tree-manager.ts'
 import type { StoreStatus } from './stored/store-options.ts'
-import { StoredTreeKeeper } from './stored/stored-tree-keeper.ts'
-import type { TreeKeeper } from './tree-keeper.ts'
+import { StoredTreeManager } from './stored/stored-tree-manager.ts'
+import type { TreeManager } from './tree-manager.ts'
 
 export type { DiskHistoryOptions }
 
@@ -79,7 +79,7 @@ export class DiskHistory
   readonly #guard: HistoryGuard
   readonly #installer: HistoryInstaller
   readonly #log: HistoryLog
-  readonly #keeper: TreeKeeper
+  readonly #manager: TreeManager
   readonly #images = new HistoryImageGate(() => this.#options.imageOpening?.())
   /** An empty placeholder that is used during a load, because memory may not suffice for two full trees. */
   readonly #noTree: Tree
@@ -107,14 +107,14 @@ export class DiskHistory
     )
     const expectedZxids = this.#guard.mark.epochEnds
     this.#directories = { disk, platform, ...folders, places, expectedZxids }
-    this.#keeper = this.#newKeeper()
+    this.#manager = this.#newKeeper()
     this.#installer = this.#newInstaller()
     this.#noTree = new Tree(options.treeOptions)
     this.#noTree.createSystemNodes()
     this.#tree = this.#noTree
     this.#log = new HistoryLog(options, places, {
       synced: (acknowledge) => {
-        const { flusher } = this.#keeper
+        const { flusher } = this.#manager
         this.#guard.mark.synced(this.#log.durableZxid)
         if (flusher === undefined) acknowledge()
         else flusher.logSynced(this.#guarded(acknowledge))
@@ -193,28 +193,28 @@ export class DiskHistory
   }
 
   storeStatus(): StoreStatus | undefined {
-    return this.#keeper.status()
+    return this.#manager.status()
   }
 
   maintainStore(isCommitted: boolean): void {
     if (isCommitted) this.#guard.mark.commitSeen(this.#tree.lastZxid)
-    this.#keeper.flusher?.maintain(isCommitted)
+    this.#manager.flusher?.maintain(isCommitted)
   }
 
   ticked(): void {
     // The engine has its own copy, and this one is useless once the log has grown.
     if ((this.#recent.at(-1)?.zxid ?? Infinity) < this.lastZxid) this.#recent = []
-    this.#keeper.flusher?.ticked()
+    this.#manager.flusher?.ticked()
     this.changeJournal?.ticked()
   }
 
   get checkpointState(): SaveState | undefined {
-    return this.#keeper.flusher?.checkpointState
+    return this.#manager.flusher?.checkpointState
   }
 
   requestCheckpoint(): boolean {
-    this.#keeper.flusher?.requestCheckpoint()
-    return !this.#keeper.isTreeKept
+    this.#manager.flusher?.requestCheckpoint()
+    return !this.#manager.isTreeKept
   }
 
   /** The first recovery. */
@@ -228,7 +228,7 @@ export class DiskHistory
     assertInvariant(!this.#isStateLost, 'nothing is appended to a damaged log')
     if (proposal.zxid !== this.#log.lastZxid + 1) this.#guard.mark.epochEnded(this.#log.lastZxid)
     this.#log.append(proposal)
-    this.#keeper.flusher?.appended()
+    this.#manager.flusher?.appended()
   }
 
   sync(done: () => void): void {
@@ -290,7 +290,7 @@ export class DiskHistory
   roll(): void {
     this.#log.roll()
     // A store's flusher does this before each of its writes.
-    if (this.#keeper.flusher === undefined) this.changeJournal?.flush()
+    if (this.#manager.flusher === undefined) this.changeJournal?.flush()
   }
 
   truncate(zxid: Zxid, done: (isDone: boolean) => void, progressed?: () => void): void {
@@ -322,11 +322,11 @@ export class DiskHistory
     if (zxid === this.#tree.lastZxid && zxid < this.#log.lastZxid)
       return this.#log.close(() => this.#truncateTail(zxid, finish), { isTreeKept: true })
     this.#closeLog(() =>
-      this.#keeper.truncate(zxid, (error) => {
+      this.#manager.truncate(zxid, (error) => {
         if (this.#hasFailed) return
         if (error === undefined) return this.#load(load, () => finish(true))
         if (!isImpossible(error)) return this.#fail(error)
-        if (!this.#keeper.isTreeKept) return this.#load(unchanged, () => finish(false))
+        if (!this.#manager.isTreeKept) return this.#load(unchanged, () => finish(false))
         this.#log.reopen()
         finish(false)
       }),
@@ -429,7 +429,7 @@ export class DiskHistory
 
   #newInstaller(): HistoryInstaller {
     return new HistoryInstaller(this.#options, {
-      keeper: this.#keeper,
+      manager: this.#manager,
       directories: this.#directories,
       exclusively: (task) => this.#exclusively(task),
       leave: (left) =>
@@ -444,11 +444,11 @@ export class DiskHistory
     })
   }
 
-  #newKeeper(): TreeKeeper {
+  #newKeeper(): TreeManager {
     const { store } = this.#options
     if (store === undefined || store.migratesToMemory === true)
-      return new MemoryTreeKeeper(this.#options, this.#directories)
-    return new StoredTreeKeeper({ ...this.#options, store }, this.#directories, {
+      return new MemoryTreeManager(this.#options, this.#directories)
+    return new StoredTreeManager({ ...this.#options, store }, this.#directories, {
       durableZxid: () => this.#log.durableZxid,
       requestSync: () => this.sync(() => {}),
       roll: () => this.roll(),
@@ -483,7 +483,7 @@ export class DiskHistory
     this.changeJournal?.leaveLog()
     this.#log.close(() =>
       whenDiskIdle(this.backgroundFiles.disk, () => {
-        if (!this.#hasFailed) this.#keeper.release(closed)
+        if (!this.#hasFailed) this.#manager.release(closed)
       }),
     )
   }
@@ -512,7 +512,7 @@ export class DiskHistory
   #load({ cause, progressed, expectedZxids, refused }: Load, loaded: () => void): void {
     const { observer } = this.#options
     this.#leaveTree()
-    this.#keeper.load({ progressed, expectedZxids }, (result) => {
+    this.#manager.load({ progressed, expectedZxids }, (result) => {
       if (this.#hasFailed) return
       if (result instanceof Error) return refused ? refused(result) : this.#fail(result)
       const { tree, recovery, recent, replayed } = result
@@ -594,7 +594,7 @@ export class DiskHistory
     if (this.needsSnapshot || this.#installer.hasFailed) this.upkeep.copyFailure = error
     this.#guard.abandon()
     this.changeJournal?.abandon()
-    this.#keeper.abandon()
+    this.#manager.abandon()
     this.#log.abandon()
     this.#options.failed(error)
   }

@@ -8,12 +8,12 @@ import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HistoryStateReceiver, openSpool, type Reception } from './history-state-receiver.ts'
 import { fileStreamMark } from './stored/files/file-stream.ts'
 import type { FileTransfers } from './stored/files/file-transfers.ts'
-import { StoredTreeKeeper } from './stored/stored-tree-keeper.ts'
-import type { TreeKeeper } from './tree-keeper.ts'
+import { StoredTreeManager } from './stored/stored-tree-manager.ts'
+import type { TreeManager } from './tree-manager.ts'
 
 /** The history that is replaced. After a failure, it calls no callback. */
 export interface InstallerHost {
-  readonly keeper: TreeKeeper
+  readonly manager: TreeManager
   readonly directories: HistoryDirectories
   exclusively(task: (finish: (done: () => void) => void) => void): void
   /** Closes the log, and drops the tree. */
@@ -40,8 +40,8 @@ export class HistoryInstaller {
 
   /** Undefined unless the tree is in a store whose files can be copied. */
   get files(): FileTransfers | undefined {
-    const { keeper } = this.#host
-    return keeper instanceof StoredTreeKeeper ? keeper.files : undefined
+    const { manager } = this.#host
+    return manager instanceof StoredTreeManager ? manager.files : undefined
   }
 
   receive(zxid: Zxid): StateReceiver {
@@ -67,17 +67,17 @@ export class HistoryInstaller {
 
   #receiveFiles(files: FileTransfers, zxid: Zxid): Reception {
     const host = this.#host
-    const keeper = host.keeper as StoredTreeKeeper
+    const manager = host.manager as StoredTreeManager
     const spool = files.newSpool(zxid)
     const adopt = (received: OpenStore, installed: () => void): void => {
       const replaced = host.unlessFailed(() =>
         host.replaced({ tree: received.tree, zxid }, installed),
       )
-      host.leave(() => host.replacing(zxid, () => keeper.adoptFiles(received, replaced)))
+      host.leave(() => host.replacing(zxid, () => manager.adoptFiles(received, replaced)))
     }
     const install: Reception['install'] = (done, progressed) =>
       host.exclusively((finish) =>
-        keeper.loadFiles(spool, progressed, (result) => {
+        manager.loadFiles(spool, progressed, (result) => {
           if (result instanceof Error) finish(() => done(result))
           else adopt(result, () => finish(done))
         }),
@@ -102,10 +102,10 @@ export class HistoryInstaller {
     codeProbe('history.installation-begins')
     host.leave(() =>
       // Load first and remove the old history afterwards, so that an unloadable snapshot destroys nothing.
-      host.keeper.loadReceived({ disk, path, zxid }, progressed, (tree) => {
+      host.manager.loadReceived({ disk, path, zxid }, progressed, (tree) => {
         if (tree instanceof Error) return this.#fail(tree)
         const replaced = host.unlessFailed(() => host.replaced({ tree, zxid }, installed))
-        const adopted = host.unlessFailed(() => host.keeper.adoptReceived(replaced))
+        const adopted = host.unlessFailed(() => host.manager.adoptReceived(replaced))
         host.replacing(zxid, () => adoptReceivedState(disk, host.directories, state, adopted))
       }),
     )

@@ -16,7 +16,7 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { AuthorityHost, AuthorityParts } from '../roles/authority.ts'
 import { endingTimeoutMs, isEndingMark } from './ending-mark.ts'
 import { Revalidations } from './revalidations.ts'
-import { expiryGraceMs } from './session-leases.ts'
+import { expiryGraceMs } from './connection-leases.ts'
 import { Session } from './session-tracker.ts'
 
 export class LearnerSessions {

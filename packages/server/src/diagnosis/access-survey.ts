@@ -18,7 +18,7 @@ import {
 import type { EphemeralListing } from '../four-letter-words/inspected-server.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
-import { addressOf } from './session-history.ts'
+import { addressOf } from './session-records.ts'
 import { sessionWatches } from './watch-counts.ts'
 
 export interface SurveyedSession {

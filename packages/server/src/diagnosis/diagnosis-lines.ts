@@ -5,7 +5,7 @@ import type { AnsweredRequest } from '@quorate/replica'
 import type { LogLine } from '../logging/server-log.ts'
 import { type EventWindow, overlapMs, type StallEvent } from './server-events.ts'
 import { lastContactOf, type Verdict } from './session-cause.ts'
-import type { EndedSession } from './session-history.ts'
+import type { EndedSession } from './session-records.ts'
 
 export interface SlowRequest extends AnsweredRequest {
   readonly answeredAtMs: number

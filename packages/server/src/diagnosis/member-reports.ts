@@ -19,10 +19,10 @@ import type { ServerInspection } from '../monitoring/server-inspection.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import { boundedRefusals, sessionsOfSubject } from './access-reports.ts'
 import { type SurveyedPartitions, surveySessions } from './access-survey.ts'
-import type { LoadHistory, LoadSample } from './load-history.ts'
-import type { RolePeriod } from './role-history.ts'
+import type { LoadSamples, LoadSample } from './load-samples.ts'
+import type { RolePeriod } from './role-periods.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
-import { lastConnectionOf } from './session-history.ts'
+import { lastConnectionOf } from './session-records.ts'
 import {
   countWatches,
   isWatchCountsQuestion,
@@ -101,7 +101,7 @@ export interface MemberReportsParts {
   readonly config?: ServerConfig
   readonly diagnosis: ServerDiagnosis
   readonly inspection: ServerInspection
-  readonly loadHistory: LoadHistory
+  readonly loadHistory: LoadSamples
   /** Another member has called {@link MemberReports.reportLag} for this one. */
   readonly lagReported: () => void
   readonly partitions: SurveyedPartitions | undefined

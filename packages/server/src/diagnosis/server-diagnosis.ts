@@ -15,10 +15,10 @@ import type { LogLine, LogSink } from '../logging/server-log.ts'
 import type { ServerTracer } from '../tracing/server-tracer.ts'
 import { expiryLine, type SlowRequest, slowRequestLine } from './diagnosis-lines.ts'
 import { Recent } from './recent.ts'
-import { type ObservedRole, RoleHistory } from './role-history.ts'
+import { type ObservedRole, RolePeriods } from './role-periods.ts'
 import { type EventWindow, ServerEvents, type StallEvent } from './server-events.ts'
 import { lastContactOf, type Verdict, verdictOf, windowStartOf } from './session-cause.ts'
-import { type EndedSession, SessionHistory } from './session-history.ts'
+import { type EndedSession, SessionRecords } from './session-records.ts'
 
 export interface ServerDiagnosisOptions {
   readonly config: Pick<ServerConfig, 'tickTimeMs' | 'fsyncWarningMs' | 'slowRequestMs'>
@@ -58,8 +58,8 @@ export class ServerDiagnosis implements Required<
   /** On the monotonic clock. */
   readonly startedAtMs: number = monotonicMs()
   readonly events: ServerEvents = new ServerEvents()
-  readonly roles: RoleHistory = new RoleHistory()
-  readonly sessions: SessionHistory = new SessionHistory()
+  readonly roles: RolePeriods = new RolePeriods()
+  readonly sessions: SessionRecords = new SessionRecords()
   readonly #options: ServerDiagnosisOptions
   /** The fsyncs that were long enough to matter to a slow request. */
   readonly #longFsyncs = new Recent<StallEvent>(32)

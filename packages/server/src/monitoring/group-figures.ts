@@ -9,7 +9,7 @@ import type { GroupId } from '@quorate/partition'
 import type { Zxid } from '@quorate/protocol'
 import { monotonicMs } from '../event-loop/timers.ts'
 import { type DataState, dataStateOf } from './data-problems.ts'
-import { type Digest, DigestHistory } from './digest-history.ts'
+import { type Digest, DigestSamples } from './digest-samples.ts'
 import {
   addFigures,
   figuresOf,
@@ -84,7 +84,7 @@ export function groupFiguresOf(measured: MeasuredReplica): GroupFigures {
 interface Entry {
   readonly figures: GroupFigures
   readonly reportedAtMs: number
-  readonly digests: DigestHistory
+  readonly digests: DigestSamples
 }
 
 export class HostedFigures {
@@ -98,7 +98,7 @@ export class HostedFigures {
 
   /** @param digests those recorded since the group's last report */
   reported(group: GroupId, figures: GroupFigures, digests: readonly Digest[] = []): void {
-    const history = this.#entryByGroup.get(group)?.digests ?? new DigestHistory()
+    const history = this.#entryByGroup.get(group)?.digests ?? new DigestSamples()
     for (const digest of digests) history.add(digest)
     this.#entryByGroup.set(group, { figures, reportedAtMs: monotonicMs(), digests: history })
     const last = this.#countersByGroup.get(group) ?? {}

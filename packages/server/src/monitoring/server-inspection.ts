@@ -15,7 +15,7 @@ import { type Exposure, ownRisks } from '../diagnosis/open-risks.ts'
 import type { BackupStatus } from '../backup/backup-status.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'
-import type { Digest, DigestHistory } from './digest-history.ts'
+import type { Digest, DigestSamples } from './digest-samples.ts'
 import { readInBackground } from '../disk/background-files.ts'
 import { fileRangeOf, sharedMeasurement, totalSizes } from './file-figures.ts'
 import { groupFiguresOf, type HostedFigures, type ReportedGroup } from './group-figures.ts'
@@ -56,7 +56,7 @@ export interface InspectionSources {
   readonly isDiskless: boolean
   /** Undefined on a standalone server. */
   readonly member: InspectedMember | undefined
-  readonly digests: DigestHistory
+  readonly digests: DigestSamples
   readonly port: ClientPort<ServedConnection>
   readonly disk: Disk
   readonly stores?: MachineStores | undefined

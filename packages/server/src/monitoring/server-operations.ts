@@ -3,7 +3,7 @@ import type { Agent, LoadAgent } from '@quorate/cluster'
 import type { AdmissionView } from '@quorate/replica/internal'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { ScheduledBackups } from '../backup/backup-status.ts'
-import type { LoadHistory } from '../diagnosis/load-history.ts'
+import type { LoadSamples } from '../diagnosis/load-samples.ts'
 import type { MemberReports } from '../diagnosis/member-reports.ts'
 import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
 import type { Maintenance } from '../maintenance/maintenance.ts'
@@ -25,7 +25,7 @@ export interface ServerOperations {
   /** Roles, elections, stalls and ended sessions. */
   readonly diagnosis: ServerDiagnosis
   /** This server's load over the last five minutes. */
-  readonly loadHistory: LoadHistory
+  readonly loadHistory: LoadSamples
   /** Reads the records of any member, and ends sessions on it. */
   readonly members: MemberReports
   /** The state that four-letter words and admin commands report. */

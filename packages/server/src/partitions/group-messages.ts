@@ -6,7 +6,7 @@ import type { GroupId, LinkKind } from '@quorate/partition'
 import type { AuditEvent, EnsembleParts } from '@quorate/replica'
 import type { ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
-import type { Digest } from '../monitoring/digest-history.ts'
+import type { Digest } from '../monitoring/digest-samples.ts'
 import type { GroupFigures } from '../monitoring/group-figures.ts'
 import type { TxnTiming } from '../tracing/trace-spans.ts'
 

@@ -21,7 +21,7 @@ import type { LogSink } from '../logging/server-log.ts'
 import { ServerReports } from '../logging/server-reports.ts'
 import type { Machine } from '../machine.ts'
 import type { FileMembershipStore } from '../membership-store/file-membership-store.ts'
-import { DigestHistory, ObservedHistory } from '../monitoring/digest-history.ts'
+import { DigestSamples, ObservedHistory } from '../monitoring/digest-samples.ts'
 import { groupFiguresOf } from '../monitoring/group-figures.ts'
 import { ServerMeters } from '../monitoring/server-meters.ts'
 import { termObservers } from '../monitoring/term-observers.ts'
@@ -46,7 +46,7 @@ export class GroupServer {
   readonly #setup: GroupSetup
   readonly #owner: GroupOwner
   readonly #meters = new ServerMeters(monotonicMs())
-  readonly #digests = new DigestHistory()
+  readonly #digests = new DigestSamples()
   readonly #log: LogSink<LogCode>
   readonly #memory: MemoryMonitor
   readonly #reports: ServerReports

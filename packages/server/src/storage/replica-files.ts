@@ -16,8 +16,8 @@ import type { ReplicaDriver, ReplicaDriverOptions } from '../replica-driver.ts'
 import { FileCheck } from './file-check/file-check.ts'
 import { LogMarkerWriter } from './log-marker.ts'
 import { withLogAdvice } from './misplaced-log.ts'
-import { SnapshotKeeper } from './snapshot-keeper.ts'
-import { SpaceKeeper } from './space/space-keeper.ts'
+import { SnapshotManager } from './snapshot-manager.ts'
+import { SpaceManager } from './space/space-manager.ts'
 import { type TreeStores, treeStoresOf } from './tree-stores.ts'
 import { keepCheckpoint } from './undo/kept-files.ts'
 
@@ -40,8 +40,8 @@ export class ReplicaFiles {
   readonly disk: Disk
   /** Undefined unless the tree is kept in a store, or is to be converted from one. */
   readonly stores: TreeStores | undefined
-  readonly snapshots: SnapshotKeeper
-  readonly space: SpaceKeeper
+  readonly snapshots: SnapshotManager
+  readonly space: SpaceManager
   /** For the replica. */
   readonly storage: DiskStorage &
     Required<
@@ -59,11 +59,11 @@ export class ReplicaFiles {
   constructor(parts: ReplicaFilesOptions) {
     const { config, machine, reports } = parts
     const disk = machine.openDisk({ chooseSyncMode: () => 'threaded', hasBackground: true })
-    const space = new SpaceKeeper({ ...parts, disk, compact: () => this.stores?.files.compact?.() })
+    const space = new SpaceManager({ ...parts, disk, compact: () => this.stores?.files.compact?.() })
     this.space = space
     const isStoreDeleted = async (): Promise<boolean> =>
       (await this.stores?.files.isDeleted?.()) === true
-    this.snapshots = new SnapshotKeeper({ ...parts, disk, space, isStoreDeleted })
+    this.snapshots = new SnapshotManager({ ...parts, disk, space, isStoreDeleted })
     this.#parts = parts
     this.#marker = new LogMarkerWriter(this.snapshots.disk, config)
     this.disk = machine.openDisk({
@@ -75,7 +75,7 @@ export class ReplicaFiles {
       onSynced: parts.synced,
     } satisfies Required<Omit<Parameters<Machine['openDisk']>[0], 'hasBackground'>>)
     const keep = (path: string): void => {
-      if (space.keeper?.journalSpan !== undefined) keepCheckpoint(config, path)
+      if (space.manager?.journalSpan !== undefined) keepCheckpoint(config, path)
     }
     this.stores =
       parts.isDiskless === true ? undefined : treeStoresOf(config, machine, this.disk, keep)
@@ -90,7 +90,7 @@ export class ReplicaFiles {
       explainDamage: (problem) => withLogAdvice(this.disk, config, problem),
       journal: {
         ...config.history,
-        allowedBytes: () => space.keeper?.historyBytesMax ?? Infinity,
+        allowedBytes: () => space.manager?.historyBytesMax ?? Infinity,
         isDiskFull,
       },
     }
@@ -118,7 +118,7 @@ export class ReplicaFiles {
       snapshots.disk.background instanceof BackgroundFiles && machine.openStores === undefined
     const isDisputed = driver.replica.inspection.disputeState !== undefined
     if (isDiskless && !isDisputed) this.#purge = this.space.purge()
-    if (upkeep === undefined || isDiskless || this.space.keeper !== undefined) return
+    if (upkeep === undefined || isDiskless || this.space.manager !== undefined) return
     this.space.start(driver, { hasRealFiles })
     if (!hasRealFiles) return
     this.#check = new FileCheck({

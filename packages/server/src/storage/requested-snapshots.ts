@@ -4,7 +4,7 @@ import type { Zxid } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'
 import { describeDiskError } from '../disk/disk-full.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
-import type { SnapshotKeeper } from './snapshot-keeper.ts'
+import type { SnapshotManager } from './snapshot-manager.ts'
 
 export type SnapshotOutcome =
   | { readonly type: 'written'; readonly zxid: Zxid; readonly path: string }
@@ -16,20 +16,20 @@ const catchUpMsMax = 500
 
 export class RequestedSnapshots {
   readonly #driver: ReplicaDriver
-  readonly #keeper: SnapshotKeeper
+  readonly #manager: SnapshotManager
   /** Each ends one request without a result. */
   readonly #pending = new Set<() => void>()
 
   /** @param failure resolves when the replica has failed, after which it answers no request */
-  constructor(driver: ReplicaDriver, keeper: SnapshotKeeper, failure: Promise<unknown>) {
+  constructor(driver: ReplicaDriver, manager: SnapshotManager, failure: Promise<unknown>) {
     this.#driver = driver
-    this.#keeper = keeper
+    this.#manager = manager
     void failure.then(() => this.#pending.forEach((abandon) => abandon()))
   }
 
   /** The disk that holds the snapshots. It is in memory for a server of the test kit. */
   get disk(): Disk {
-    return this.#keeper.disk
+    return this.#manager.disk
   }
 
   /** The last transaction that clients can see. */
@@ -47,7 +47,7 @@ export class RequestedSnapshots {
 
   /** Why the tree must not be read for a snapshot now. RocksDB opens some files only to read them, and a failed read stops the server. */
   async findObstacle(): Promise<string | undefined> {
-    if (!(await this.#keeper.isStoreDeleted())) return undefined
+    if (!(await this.#manager.isStoreDeleted())) return undefined
     return 'the files of its RocksDB store have been deleted. Keep the server running, and save what its cache holds with "quorate export /"'
   }
 
@@ -78,7 +78,7 @@ export class RequestedSnapshots {
 
   #outcomeOf(zxid: Zxid | undefined): SnapshotOutcome {
     if (zxid === undefined) return { type: 'unavailable' }
-    const { path, error } = this.#keeper.last!
+    const { path, error } = this.#manager.last!
     if (error === undefined) return { type: 'written', zxid, path }
     return { type: 'failed', reason: describeDiskError(error) }
   }

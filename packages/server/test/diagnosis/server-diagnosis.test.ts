@@ -5,7 +5,7 @@ import { describe, it, type TestContext } from 'node:test'
 import { OpCode, pathWatchRequest } from '@quorate/protocol'
 import type { ClientConnection, ServerReplica } from '@quorate/replica'
 import { Recent } from '../../src/diagnosis/recent.ts'
-import { RoleHistory } from '../../src/diagnosis/role-history.ts'
+import { RolePeriods } from '../../src/diagnosis/role-periods.ts'
 import { slowRequestLine } from '../../src/diagnosis/diagnosis-lines.ts'
 import { ServerDiagnosis } from '../../src/diagnosis/server-diagnosis.ts'
 import { type EndFacts, verdictOf } from '../../src/diagnosis/session-cause.ts'
@@ -184,7 +184,7 @@ describe('the records', () => {
   })
 
   it('shows a role as unknown while there is no evidence', () => {
-    const roles = new RoleHistory()
+    const roles = new RolePeriods()
     for (const atMs of [0, 5, 40]) roles.observe(2, 'follower', atMs, 10)
     assert.deepEqual(
       roles.periods(45).map(({ role, fromMs, toMs }) => [role, fromMs, toMs]),

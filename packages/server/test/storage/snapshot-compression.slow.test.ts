@@ -13,7 +13,7 @@ import { encode, OpCode, openAcl, type SessionId, txn } from '@quorate/protocol'
 import { nativeDecompressor, nativePlatform, recoverTree } from '@quorate/server'
 import { Tree } from '@quorate/tree'
 import * as fc from 'fast-check'
-import { compressionOptions } from '../../src/storage/snapshot-keeper.ts'
+import { compressionOptions } from '../../src/storage/snapshot-manager.ts'
 import { standaloneConfig } from '../server-fixture.ts'
 
 const directory = '/data/version-2'

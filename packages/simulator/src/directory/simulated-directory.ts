@@ -1,9 +1,9 @@
-/** Runs the production keeper of a replica's files as a real server does, and shows the checkers each removal. */
+/** Runs the production manager of a replica's files as a real server does, and shows the checkers each removal. */
 import type { LogCode } from '@quorate/consensus'
 import type { ServerDriver, ServerReplica } from '@quorate/replica'
 import {
   DataDirectory,
-  DirectoryKeeper,
+  DirectoryManager,
   makeRoom,
   type Measurement,
   runTask,
@@ -34,7 +34,7 @@ export interface DirectoryParts {
   readonly storage?: MachineStorage
 }
 
-/** No simulated tree diverges, and no background check runs, so the first two are only told to the keeper. */
+/** No simulated tree diverges, and no background check runs, so the first two are only told to the manager. */
 export type Trouble = 'dispute' | 'finding' | 'corruption'
 
 /** The pauses between rounds. Some servers take dozens of snapshots per second, and a round for each would slow a run down. */
@@ -63,7 +63,7 @@ export class SimulatedDirectory {
   readonly #parts: DirectoryParts
   readonly #random: Prng
   readonly #ledger: SpaceLedger
-  #keeper: DirectoryKeeper | undefined
+  #manager: DirectoryManager | undefined
   #survey!: Survey
   #facts = { ...noFacts }
   /** Infinity during a round. */
@@ -108,7 +108,7 @@ export class SimulatedDirectory {
     const facts = this.#facts
     this.#isAlert = this.#random.chance(isCrowded ? 0.75 : 0.5)
     this.#reviewedAtMs = -Infinity
-    const keeper = (this.#keeper = new DirectoryKeeper({
+    const manager = (this.#manager = new DirectoryManager({
       port,
       replica: withDispute(replica, () => this.trouble === 'dispute'),
       ledger: this.#ledger,
@@ -119,7 +119,7 @@ export class SimulatedDirectory {
       measureVolumes: (done) =>
         done(undefined, {
           ...volumes,
-          unitBytes: this.#keeper === undefined ? unitBytes : scale * unitBytes,
+          unitBytes: this.#manager === undefined ? unitBytes : scale * unitBytes,
           freeBytes: this.#parts.disk.freeBytes,
         }),
       measured: (measurement) => this.#measured(measurement),
@@ -131,7 +131,7 @@ export class SimulatedDirectory {
         replacing(committedZxid, done) {
           if (committedZxid !== undefined) return done()
           facts.isCopying = true
-          keeper.distrusted(() => {
+          manager.distrusted(() => {
             facts.isCopying = false
             if (!port.isStopped) done()
           })
@@ -142,7 +142,7 @@ export class SimulatedDirectory {
 
   /** A snapshot or a checkpoint has been written. */
   saved(snapshotPath?: string): void {
-    if (snapshotPath !== undefined) this.#keeper?.snapshotWritten(snapshotPath)
+    if (snapshotPath !== undefined) this.#manager?.snapshotWritten(snapshotPath)
     if (this.trouble === 'corruption' && this.#reviewedAtMs < Infinity && !this.port.isStored)
       corruptNewestSnapshot(this.#parts, this.#random)
     this.#hasSaved = true
@@ -150,17 +150,17 @@ export class SimulatedDirectory {
   }
 
   poll(): void {
-    const keeper = this.#keeper
+    const manager = this.#manager
     const { world, host, disk } = this.#parts
-    if (keeper === undefined) return
+    if (manager === undefined) return
     const usual = this.#hasSaved ? 'afterSnapshot' : 'idle'
     const pauseMs =
-      pausesMs[keeper.isDue || (this.#isAlert && disk.freeBytes < Infinity) ? 'short' : usual]
-    const isPrompt = world.isCrowded === true && keeper.isDue
+      pausesMs[manager.isDue || (this.#isAlert && disk.freeBytes < Infinity) ? 'short' : usual]
+    const isPrompt = world.isCrowded === true && manager.isDue
     if (host.monotonicMs < this.#reviewedAtMs + (isPrompt ? 0 : pauseMs)) return
     this.#reviewedAtMs = Infinity
     this.#hasSaved = false
-    keeper.review(() => {
+    manager.review(() => {
       this.#reviewedAtMs = host.monotonicMs
       if (!this.port.isStopped) this.onRoomMade?.()
     })
@@ -168,12 +168,12 @@ export class SimulatedDirectory {
 
   /** The replica has ended. @param isFull whether a write has failed for lack of space */
   ended(isFull: boolean): void {
-    const keeper = this.#keeper
-    this.#keeper = undefined
-    if (isFull && keeper !== undefined) {
+    const manager = this.#manager
+    this.#manager = undefined
+    if (isFull && manager !== undefined) {
       this.#facts.wantedBytes = 0
       const targetBytes = this.#usedBytes - resumeBytes / 2
-      keeper.stop(() => {})
+      manager.stop(() => {})
       this.port.stop()
       if (this.replica!.upkeep!.copyFailure !== undefined) this.#roomSought(targetBytes, true)
     }

@@ -1,4 +1,4 @@
-/** The files of one process, as the production keeper reaches them. The store's checkpoints appear as folders that take no space. */
+/** The files of one process, as the production manager reaches them. The store's checkpoints appear as folders that take no space. */
 import type { LogCode } from '@quorate/consensus'
 import type { Disk, DiskCall, Done, Reply, SnapshotFile } from '@quorate/log'
 import { callBlocking, type Inventory, type ListedFile } from '@quorate/log/internal'
@@ -51,7 +51,7 @@ export class SimulatedPort implements DirectoryPort {
           done()
         }),
     }
-    // The keeper must make no blocking call.
+    // The manager must make no blocking call.
     this.disk = calls as Disk
   }
 
@@ -132,7 +132,7 @@ export class SimulatedPort implements DirectoryPort {
       this.#pending = undefined
       complete()
     }
-    host.after(random.between(20, delayUsMax), 'input', 'its keeper proceeds', this.#pending)
+    host.after(random.between(20, delayUsMax), 'input', 'its manager proceeds', this.#pending)
   }
 
   get #checkpointNames(): string[] {

@@ -20,7 +20,7 @@ export interface Survey {
   readonly journalZxid: Zxid | undefined
 }
 
-/** The keeper is about to remove a file, or to move it to `undo-1`. */
+/** The manager is about to remove a file, or to move it to `undo-1`. */
 export interface FileRemoved extends Survey {
   readonly type: 'fileRemoved'
   readonly server: string

@@ -27,7 +27,7 @@ import {
   rootNode,
 } from '../store/node-store.ts'
 import { UnitImporter } from '../partition/unit-importer.ts'
-import type { QuotaKeeper } from '../quota/quota-keeper.ts'
+import type { QuotaManager } from '../quota/quota-manager.ts'
 import type { TreeState } from '../store/tree-state.ts'
 import type { ChangeRecorder } from './change-recorder.ts'
 import { noResult, resultMarkLength, TxnOp } from './txn-op.ts'
@@ -63,7 +63,7 @@ export class TxnApplier {
   readonly #importer: UnitImporter
   readonly #state: TreeState
   readonly #watches: WatchTable
-  readonly #quotas: QuotaKeeper
+  readonly #quotas: QuotaManager
   readonly #platform: Platform
   readonly #observer: ApplyObserver
   readonly #recorder: ChangeRecorder | undefined
@@ -73,7 +73,7 @@ export class TxnApplier {
   constructor(parts: {
     readonly state: TreeState
     readonly watches: WatchTable
-    readonly quotas: QuotaKeeper
+    readonly quotas: QuotaManager
     readonly platform: Platform
     readonly observer: ApplyObserver
     readonly recorder?: ChangeRecorder | undefined

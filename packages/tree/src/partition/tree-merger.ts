@@ -13,7 +13,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { TxnApplier } from '../apply/txn-applier.ts'
-import type { QuotaKeeper } from '../quota/quota-keeper.ts'
+import type { QuotaManager } from '../quota/quota-manager.ts'
 import { absent, IntField } from '../store/node-store.ts'
 import type { TreeState } from '../store/tree-state.ts'
 import { WatchTable } from '../watches/watch-table.ts'
@@ -28,7 +28,7 @@ export class TreeMerger {
   readonly #importer: UnitImporter
   readonly #reader: JuteReader
 
-  constructor(state: TreeState, quotas: QuotaKeeper, platform: Platform) {
+  constructor(state: TreeState, quotas: QuotaManager, platform: Platform) {
     const observer = { operationApplied() {} }
     this.#state = state
     this.#platform = platform

@@ -7,7 +7,7 @@
  */
 import { PageReader, slash } from '@quorate/protocol'
 import { openAclId } from '../acl/acl-table.ts'
-import type { QuotaKeeper } from '../quota/quota-keeper.ts'
+import type { QuotaManager } from '../quota/quota-manager.ts'
 import { childPath } from '../store/child-lists.ts'
 import { absent, IntField, LongField, noBytes, rootNode } from '../store/node-store.ts'
 import type { TreeState } from '../store/tree-state.ts'
@@ -19,10 +19,10 @@ const namesPerRead = 512
 
 export class UnitImporter {
   readonly #state: TreeState
-  readonly #quotas: QuotaKeeper
+  readonly #quotas: QuotaManager
   readonly #stat = blankRecord()
 
-  constructor(state: TreeState, quotas: QuotaKeeper) {
+  constructor(state: TreeState, quotas: QuotaManager) {
     this.#state = state
     this.#quotas = quotas
   }

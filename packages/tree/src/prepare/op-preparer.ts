@@ -41,7 +41,7 @@ import { markedSequence, type PathSpan, SequentialPath } from './sequential-path
 import type { NodeDigester } from '../store/node-digest.ts'
 import { absent, IntField, LongField } from '../store/node-store.ts'
 import { type Quota, type QuotaUse, wouldExceed } from '../quota/quota.ts'
-import type { QuotaKeeper } from '../quota/quota-keeper.ts'
+import type { QuotaManager } from '../quota/quota-manager.ts'
 import type { PreparerOptions, RequestContext } from './request-context.ts'
 import type { TreeState } from '../store/tree-state.ts'
 import { isCreate, type WriteRequest } from './write-request.ts'
@@ -50,7 +50,7 @@ export class OpPreparer {
   /** The CRC over path and data of the last create or setData that passed. */
   contentCrc = -1
   readonly #state: TreeState
-  readonly #quotas: QuotaKeeper
+  readonly #quotas: QuotaManager
   readonly #changes: PendingChanges
   readonly #options: PreparerOptions
   readonly #sequential = new SequentialPath()
@@ -65,7 +65,7 @@ export class OpPreparer {
 
   constructor(parts: {
     readonly state: TreeState
-    readonly quotas: QuotaKeeper
+    readonly quotas: QuotaManager
     readonly changes: PendingChanges
     readonly options: PreparerOptions
   }) {

@@ -28,7 +28,7 @@ import { KeeperWrites } from './keeper-writes.ts'
 import { OpPreparer } from './op-preparer.ts'
 import { PendingChanges } from './pending-changes.ts'
 import type { PendingNode } from './pending-node.ts'
-import type { QuotaKeeper } from '../quota/quota-keeper.ts'
+import type { QuotaManager } from '../quota/quota-manager.ts'
 import type { PreparerOptions, RequestContext } from './request-context.ts'
 import type { TreeState } from '../store/tree-state.ts'
 import { RequestCheck } from './request-check.ts'
@@ -56,7 +56,7 @@ export class Preparer {
   /** Until this proposal is applied, the future digest is unknown and transactions carry none. 0: it is known. */
   #digestUnknownUntil: Zxid = 0
 
-  constructor(state: TreeState, quotas: QuotaKeeper, options: PreparerOptions) {
+  constructor(state: TreeState, quotas: QuotaManager, options: PreparerOptions) {
     this.#state = state
     this.#options = options
     this.#changes = new PendingChanges(state)

@@ -14,7 +14,7 @@ import {
 import { absent, IntField, LongField } from '../store/node-store.ts'
 import type { KeptOutcome, OutcomeTable } from '../outcomes/outcome-table.ts'
 import type { OutcomeBounds } from '../outcomes/outcome-walk.ts'
-import type { QuotaKeeper } from '../quota/quota-keeper.ts'
+import type { QuotaManager } from '../quota/quota-manager.ts'
 import type { TreeLoader } from './snapshot-image.ts'
 import { TreeError } from '../tree-error.ts'
 import type { TreeState } from '../store/tree-state.ts'
@@ -26,7 +26,7 @@ const batchNodes = 64
 
 export class StoreLoader implements TreeLoader {
   readonly #state: TreeState
-  readonly #quotas: QuotaKeeper
+  readonly #quotas: QuotaManager
   readonly #outcomes: OutcomeTable
   /** Adds any missing system nodes after all nodes are loaded. */
   readonly #complete: () => void
@@ -34,7 +34,7 @@ export class StoreLoader implements TreeLoader {
   #outcomeBounds: OutcomeBounds | undefined
   #previous = absent
 
-  constructor(state: TreeState, quotas: QuotaKeeper, outcomes: OutcomeTable, complete: () => void) {
+  constructor(state: TreeState, quotas: QuotaManager, outcomes: OutcomeTable, complete: () => void) {
     this.#state = state
     this.#quotas = quotas
     this.#outcomes = outcomes

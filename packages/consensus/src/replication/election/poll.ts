@@ -62,7 +62,7 @@ export class Poll {
   #take(member: Member, answer: Answer | undefined): void {
     const { life, answered } = this.#parts
     if (!this.#isOpen || life.isOver) return
-    // After a process pause, answers precede the timer. Ignore late ones: `Admission` assumes that every candidacy ends on time.
+    // After a process pause, answers precede the timer. Ignore late ones: `VoteRestoration` assumes that every candidacy ends on time.
     if (this.#server.ports.clock.nowMs > this.#deadlineMs) return this.#end()
     assertInvariant(this.#awaitedCount > 0, 'each question is answered once', member.id)
     this.#awaitedCount--

@@ -3,7 +3,7 @@
  *
  * A server with an empty disk cannot tell whether it is new or has lost its votes and acknowledged entries. So it takes part only in
  * the first election of a new ensemble, which it recognises by a candidate without a consensus ID. Otherwise it waits until a leader
- * admits it (see leader/admission.ts).
+ * admits it (see leader/vote-restoration.ts).
  */
 import { epochOf } from '@quorate/protocol'
 import { codeProbe } from '@quorate/protocol/internal'

@@ -24,7 +24,7 @@ import { featuresOf, includesStoreFiles } from '../network/features.ts'
 import { type Join, Message, QuestionKind, welcomeCodec } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Activity, CommitRule, Protocol, Server } from '../protocol.ts'
-import { Admission } from './admission.ts'
+import { VoteRestoration } from './vote-restoration.ts'
 import { LogReplicator } from './log-replicator.ts'
 import type { Peer, PeerOwner } from './peer.ts'
 import { Peers } from './peers.ts'
@@ -52,7 +52,7 @@ export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOw
   readonly #replicator: LogReplicator
   readonly #offers: CommitOffers
   readonly #reads: ReadIndex
-  readonly #admission: Admission
+  readonly #voteRestoration: VoteRestoration
   readonly #handover: Handover
   readonly #contact: QuorumContact
   readonly #queueLimit = new QueueLimit((serverId) => this.#needs(serverId))
@@ -73,7 +73,7 @@ export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOw
     this.#replicator = new LogReplicator(server, this.#peers)
     this.#offers = new CommitOffers(this.#leading, this.#replicator)
     this.#reads = new ReadIndex(server, this.#peers)
-    this.#admission = new Admission(server, this.#peers, this.#reads)
+    this.#voteRestoration = new VoteRestoration(server, this.#peers, this.#reads)
     this.#handover = new Handover(this.#leading, {
       followers: () =>
         this.#peers.all.filter(
@@ -137,7 +137,7 @@ export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOw
       this.#rule.startZxid,
       encode(welcomeCodec, { epoch, ...this.#server.state.identity }),
     )
-    this.#admission.connected(peer)
+    this.#voteRestoration.connected(peer)
   }
 
   turnEnded(): void {
@@ -149,7 +149,7 @@ export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOw
     if (this.#parts.life.isOver) return
     this.#reads.turnEnded()
     this.#offers.turnEnded()
-    this.#admission.review()
+    this.#voteRestoration.review()
     for (const peer of this.#peers.all) if (peer.phase === 'streaming') this.#tryServe(peer)
     const end = this.#handover.turnEnded()
     if (end !== undefined) return this.#handOver(end)
@@ -191,14 +191,14 @@ export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOw
   }
 
   peerAdmitted(peer: Peer): void {
-    this.#admission.stored(peer)
+    this.#voteRestoration.stored(peer)
     this.#server.ports.host.requestTurnEnd()
   }
 
   peerLeft(peer: Peer, reason: string): void {
     this.#contact.update()
     this.#peers.remove(peer, reason)
-    this.#admission.left(peer)
+    this.#voteRestoration.left(peer)
     this.host?.learnerLeft(peer)
     this.#server.ports.host.requestTurnEnd()
     if (this.host === undefined || peer.join.isObserver) return
@@ -291,7 +291,7 @@ export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOw
   #tryServe(peer: Peer): void {
     if (peer.sender.matchedZxid > this.#server.log.window.lastDelivered)
       return codeProbe('replication.learner-waits-for-commit')
-    if (this.#admission.isImminent(peer)) return
+    if (this.#voteRestoration.isImminent(peer)) return
     assertInvariant(peer.sender.matchedZxid >= 0, 'only a peer with a matching log serves')
     peer.phase = 'ready'
     peer.readyZxid = this.#server.log.window.lastDelivered

@@ -1,5 +1,5 @@
 /**
- * What the background check and the directory's keeper need of a running history: what its files must contain, and safe ways to replace them.
+ * What the background check and the directory's manager need of a running history: what its files must contain, and safe ways to replace them.
  *
  * 1. While the revision stays the same, the log only grows or is purged, and the engine's files do not change.
  * 2. A change is refused unless the revision is still the one at which the damage was found.

@@ -13,12 +13,12 @@ import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import { EngineFiles } from '../engine-files.ts'
 import type { FileUpkeep } from './file-upkeep.ts'
 import { HistoryRepair } from './history-repair.ts'
-import { MarkKeeper } from './mark-keeper.ts'
+import { MarkManager } from './mark-manager.ts'
 import { examine, isDamage, leaderLacks, withWaysOut } from './verdict.ts'
 
 export class HistoryGuard {
   readonly files: EngineFiles
-  readonly mark: MarkKeeper
+  readonly mark: MarkManager
   readonly repair: HistoryRepair
   readonly #options: DiskHistoryOptions
   readonly #directory: string
@@ -43,7 +43,7 @@ export class HistoryGuard {
       options,
       unlessFailed(() => {}),
     )
-    this.mark = new MarkKeeper(options)
+    this.mark = new MarkManager(options)
     this.repair = new HistoryRepair(options, directories)
   }
 

@@ -5,7 +5,7 @@ import type { PeerLinkListener } from '@quorate/consensus'
 import { type Enter, PeerSocketLink } from './peer-socket-link.ts'
 import { TlsCarrier } from './tls-carrier.ts'
 
-export interface Admission {
+export interface PeerAcceptor {
   /** The port, as messages name it. */
   readonly portName: string
   /** Wraps the upgraded socket in a link. The caller passes the socket's data to the link. */
@@ -19,7 +19,7 @@ export interface ConnectionUpgrade {
   /** Whether outgoing connections are upgraded. Incoming ones always pass through `accept`. */
   readonly upgradesDials: boolean
   /** Takes a socket from which nothing has been read, and admits or destroys it. */
-  accept(socket: Socket, admission: Admission): void
+  accept(socket: Socket, acceptor: PeerAcceptor): void
   /**
    * Upgrades a connected socket. Destroying that socket cancels the upgrade.
    * @param host the name or address that was dialled

@@ -20,7 +20,7 @@ import {
   TlsCredentials,
 } from '@quorate/security/tls'
 import type { LogSink } from '../../logging/server-log.ts'
-import { type Admission, type ConnectionUpgrade, isTlsHandshake } from './peer-sockets.ts'
+import { type PeerAcceptor, type ConnectionUpgrade, isTlsHandshake } from './peer-sockets.ts'
 import { readingSocket } from '../sockets/acceptance.ts'
 import type { PeerSocketLink } from './peer-socket-link.ts'
 import { TlsCarrier } from './tls-carrier.ts'
@@ -37,7 +37,7 @@ export interface PeerTlsOptions {
 /** An incoming connection that has not been admitted or refused yet. */
 interface Handshake {
   readonly address: string
-  readonly admission: Admission
+  readonly acceptor: PeerAcceptor
   readonly deadline: NodeJS.Timeout
   socket: Socket
 }
@@ -89,14 +89,14 @@ export class PeerTls implements ConnectionUpgrade {
     }
   }
 
-  accept(socket: Socket, admission: Admission): void {
+  accept(socket: Socket, acceptor: PeerAcceptor): void {
     const { handshakeTimeoutMs } = this.#options.config.tls
     if (this.#pending.size >= handshakesMax) this.#evict()
     const expire = (): void =>
       this.#refuse(handshake, `it did not finish the handshake within ${handshakeTimeoutMs} ms`)
     const handshake: Handshake = {
       address: plainAddress(socket.remoteAddress ?? 'an unknown address'),
-      admission,
+      acceptor,
       // Input that arrived while this server was stalled is read first.
       deadline: setTimeout(() => setImmediate(expire), handshakeTimeoutMs),
       socket,
@@ -123,18 +123,18 @@ export class PeerTls implements ConnectionUpgrade {
 
   #acceptPlaintext(handshake: Handshake): void {
     const { config, log } = this.#options
-    const { socket, address, admission } = handshake
+    const { socket, address, acceptor } = handshake
     this.#settle(handshake)
     if (config.acceptsPlaintext) {
-      const link = admission.adopt(socket)
+      const link = acceptor.adopt(socket)
       readingSocket(socket, (bytes, end) => link.receive(bytes, end))
-      return link.offer(() => admission.accepted(link))
+      return link.offer(() => acceptor.accepted(link))
     }
     socket.destroy()
     log.write({
       level: 'warn',
       code: 'PEER_SPOKE_PLAINTEXT',
-      message: `Refused a plaintext connection from ${address} on the ${admission.portName} port, which requires TLS. Set sslQuorum=true on that server, or portUnification=true on this one until all servers use TLS.`,
+      message: `Refused a plaintext connection from ${address} on the ${acceptor.portName} port, which requires TLS. Set sslQuorum=true on that server, or portUnification=true on this one until all servers use TLS.`,
       fields: { address },
     })
   }
@@ -151,13 +151,13 @@ export class PeerTls implements ConnectionUpgrade {
       return this.#refuse(handshake, describeTlsError(error), isHangUp ? 'info' : 'warn')
     }
     // Outside the try block: an error in the engine is not a failed handshake.
-    if (this.#settle(handshake)) held.release(handshake.admission.accepted)
+    if (this.#settle(handshake)) held.release(handshake.acceptor.accepted)
   }
 
   async #authenticate(handshake: Handshake): Promise<HeldLink> {
     const { config, credentials } = this.#options
     const { clientAuth, verifiesClientHostname } = config.tls
-    const { address, admission } = handshake
+    const { address, acceptor } = handshake
     const { contexts } = credentials
     const secure = TlsCarrier.secure(handshake.socket, (stream) =>
       acceptTls(stream, contexts, clientAuth),
@@ -166,14 +166,14 @@ export class PeerTls implements ConnectionUpgrade {
     await handshakeOf(secure, 'secure')
     const shown = peerCertificateOf(secure)
     if (shown !== undefined || clientAuth === 'need') assertTrusted(secure)
-    const link = admission.adopt(secure)
+    const link = acceptor.adopt(secure)
     const held = new HeldLink(link)
     readingSocket(secure, (bytes, end) => link.receive(bytes, end))
     if (shown !== undefined && verifiesClientHostname) {
       const peer: IncomingPeer = {
         certificate: new CertificateHosts(shown),
         address,
-        portName: admission.portName,
+        portName: acceptor.portName,
         disconnect: () => link.destroy(),
       }
       await this.#verifier.verifyIncoming(peer, contexts.hasKeyPerRole)
@@ -198,12 +198,12 @@ export class PeerTls implements ConnectionUpgrade {
 
   #refuse(handshake: Handshake, reason: string, level: 'info' | 'warn' = 'warn'): void {
     if (!this.#settle(handshake)) return
-    const { socket, address, admission } = handshake
+    const { socket, address, acceptor } = handshake
     socket.destroy()
     this.#options.log.write({
       level,
       code: 'PEER_TLS_FAILED',
-      message: `Refused ${address} on the ${admission.portName} port: ${reason}.`,
+      message: `Refused ${address} on the ${acceptor.portName} port: ${reason}.`,
       fields: { address },
     })
   }

@@ -17,7 +17,7 @@ import type { FileUpkeep } from '@quorate/replica/internal'
 import { callInBackground, readInBackground, replyOf } from '../../disk/background-files.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import type { ReplicaDriver } from '../../replica-driver.ts'
-import type { SnapshotKeeper } from '../snapshot-keeper.ts'
+import type { SnapshotManager } from '../snapshot-manager.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import { type Finding, reasonOf } from './finding.ts'
 import { scanLog } from './log-scan.ts'
@@ -28,7 +28,7 @@ import type { StoreScan } from './store-scan.ts'
 export interface RoundParts {
   readonly driver: ReplicaDriver
   readonly upkeep: FileUpkeep
-  readonly snapshots: SnapshotKeeper
+  readonly snapshots: SnapshotManager
   readonly space: { hasOpenFinding: boolean }
   readonly log: LogSink<LogCode>
   readonly pacer: CheckPacer
@@ -156,7 +156,7 @@ export class CheckRound {
 
   async #takeSnapshot(): Promise<SnapshotFile> {
     const { driver, snapshots } = this.#parts
-    const outcomes: SnapshotKeeper['last'][] = []
+    const outcomes: SnapshotManager['last'][] = []
     driver.enter(() =>
       driver.replica.requestSnapshot((zxid) =>
         outcomes.push(zxid === undefined ? undefined : snapshots.last),

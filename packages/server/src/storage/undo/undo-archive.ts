@@ -2,7 +2,7 @@
 import { indexAt, listFiles, type UndoSources, undoSourcesOf } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
 import type {
-  DirectoryKeeper,
+  DirectoryManager,
   FoundValues,
   ValueArchive,
   WantedValue,
@@ -17,7 +17,7 @@ import { SearchThread } from './search-thread.ts'
 export interface ArchiveParts {
   readonly port: ServerDirectoryPort
   readonly driver: ReplicaDriver
-  readonly keeper: DirectoryKeeper
+  readonly manager: DirectoryManager
   /** Counts the search threads of all the server's replicas. */
   readonly threadCount: BigInt64Array
 }
@@ -43,7 +43,7 @@ export class UndoArchive implements ValueArchive {
   }
 
   get fromMs(): number {
-    return this.#parts.keeper.undoFromMs
+    return this.#parts.manager.undoFromMs
   }
 
   async stop(): Promise<void> {
@@ -65,10 +65,10 @@ export class UndoArchive implements ValueArchive {
   }
 
   replacing(committedZxid: Zxid | undefined, done: () => void): void {
-    const { driver, keeper, port } = this.#parts
+    const { driver, manager, port } = this.#parts
     const resume = (): void => driver.enter(done)
     this.#thread.forget()
-    if (committedZxid === undefined) return keeper.distrusted(resume)
+    if (committedZxid === undefined) return manager.distrusted(resume)
     this.#linking = this.#list()
       .then((sources) => keepCommitted(port.config, sources, committedZxid))
       .catch((error: Error) => this.#report(error.message))
@@ -88,7 +88,7 @@ export class UndoArchive implements ValueArchive {
   }
 
   async #sources(): Promise<UndoSources> {
-    const { beginZxid } = this.#parts.keeper.journalSpan!
+    const { beginZxid } = this.#parts.manager.journalSpan!
     const all = await this.#list()
     const bases = all.bases.slice(indexAt(all.bases, beginZxid))
     return { bases, logs: all.logs.slice(indexAt(all.logs, bases[0]?.zxid ?? 0)) }

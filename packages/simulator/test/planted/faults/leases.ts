@@ -4,7 +4,7 @@
  */
 import type { PlantedFault } from '../planted-fault.ts'
 
-const serverLeases = 'replica/src/sessions/session-leases.ts'
+const serverLeases = 'replica/src/sessions/connection-leases.ts'
 const clientLeases = 'client/src/session/session-lease.ts'
 const ownNode = 'recipes/src/foundation/own-node.ts'
 const leaderSessions = 'replica/src/sessions/leader-sessions.ts'

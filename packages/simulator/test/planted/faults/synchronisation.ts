@@ -183,8 +183,8 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       },
       {
         file: 'replica/src/persistence/disk-history.ts',
-        original: '      keeper: this.#keeper,\n',
-        planted: `keeper: this.#keeper,
+        original: '      manager: this.#manager,\n',
+        planted: `manager: this.#manager,
 hold: (adopt) => (this.onlyInMemory = { durable: this.durableZxid, adopt, proposals: [] }),
 `,
       },

@@ -24,7 +24,7 @@ import { type KeptOutcome, OutcomeTable } from '../../outcomes/outcome-table.ts'
 import type { OutcomeBounds } from '../../outcomes/outcome-walk.ts'
 import { configPath } from '../../prepare/reserved-paths.ts'
 import { quotaNodeKind } from '../../quota/quota.ts'
-import { QuotaKeeper } from '../../quota/quota-keeper.ts'
+import { QuotaManager } from '../../quota/quota-manager.ts'
 import { SessionEnds } from '../../sessions/session-ends.ts'
 import { IssuedSessions } from '../../sessions/issued-sessions.ts'
 import type { TreeLoader } from '../../snapshot/snapshot-image.ts'
@@ -231,7 +231,7 @@ export class StoreBuilder implements TreeLoader {
       this.#options,
       new OutcomeTable(),
     )
-    new QuotaKeeper(storage.state, this.#options.platform).rebuild()
+    new QuotaManager(storage.state, this.#options.platform).rebuild()
     return storage.freeze()
   }
 

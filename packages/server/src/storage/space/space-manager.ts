@@ -1,5 +1,5 @@
 /**
- * Runs a replica's `DirectoryKeeper`, and acts on its measurements (ADR 69): it takes snapshots early, compacts the store, and limits how
+ * Runs a replica's `DirectoryManager`, and acts on its measurements (ADR 69): it takes snapshots early, compacts the store, and limits how
  * fast the log may grow. It removes nothing by itself.
  */
 import type { ServerConfig } from '@quorate/config'
@@ -14,7 +14,7 @@ import {
 } from '@quorate/log/internal'
 import {
   DataDirectory,
-  DirectoryKeeper,
+  DirectoryManager,
   type Measurement,
   purgeOnce,
   runTask,
@@ -35,7 +35,7 @@ import { ServerDirectoryPort } from './directory-port.ts'
 import { LogGate } from './log-gate.ts'
 import { SpaceWarning } from './space-warning.ts'
 
-export interface SpaceKeeperParts {
+export interface SpaceManagerParts {
   readonly config: ServerConfig
   readonly machine: Machine
   readonly disk: Disk
@@ -58,17 +58,17 @@ const garbageFactor = 1.25
 /** After a compaction that has not shrunk the store, the next waits for this multiple of its duration. */
 const compactionRestFactor = 10
 
-export class SpaceKeeper {
+export class SpaceManager {
   readonly gate: LogGate
   readonly ledger: SpaceLedger
   readonly warning: SpaceWarning
   /** Undefined before the start. */
-  keeper: DirectoryKeeper | undefined
+  manager: DirectoryManager | undefined
   /** Whether a snapshot must be written at full speed. */
   isSnapshotUrgent = false
   /** Whether the background check has found damage that it has not repaired. */
   hasOpenFinding = false
-  readonly #parts: SpaceKeeperParts
+  readonly #parts: SpaceManagerParts
   readonly #port: ServerDirectoryPort
   /** Keeps the members of an ensemble from taking their snapshots at the same time. */
   readonly #intervalShare = 0.75 + Math.random() / 4
@@ -91,7 +91,7 @@ export class SpaceKeeper {
   /** The room at the start of the last snapshot that might not fit. */
   #snapshotRoomBytes = 0
 
-  constructor(parts: SpaceKeeperParts) {
+  constructor(parts: SpaceManagerParts) {
     const { config, disk, log } = parts
     this.#parts = parts
     this.#port = new ServerDirectoryPort(disk, config, log)
@@ -110,7 +110,7 @@ export class SpaceKeeper {
     const { replica } = driver
     this.#driver = driver
     this.#hasRealFiles = hasRealFiles
-    const keeper = (this.keeper = new DirectoryKeeper({
+    const manager = (this.manager = new DirectoryManager({
       port,
       replica,
       ledger,
@@ -122,7 +122,7 @@ export class SpaceKeeper {
       measured: (measurement) => this.#measured(measurement),
     }))
     if (hasRealFiles && replica.changeJournal !== undefined) {
-      this.#archive = new UndoArchive({ port, driver, keeper, threadCount: ledger.threadCount })
+      this.#archive = new UndoArchive({ port, driver, manager, threadCount: ledger.threadCount })
       replica.changeJournal.archive = this.#archive
     }
     void this.#poll(0)
@@ -138,7 +138,7 @@ export class SpaceKeeper {
     if (!this.#isStopped) this.#port.abortVerification()
     this.#isStopped = true
     clearTimeout(this.#timer)
-    const stopped = this.keeper && new Promise<void>((resolve) => this.keeper!.stop(resolve))
+    const stopped = this.manager && new Promise<void>((resolve) => this.manager!.stop(resolve))
     await Promise.all([stopped, this.#archive?.stop()])
   }
 
@@ -221,7 +221,7 @@ export class SpaceKeeper {
       Math.abs(freeBytes - plan.data.freeBytes) > -plan.data.deficitBytes / 2 ||
       Math.abs(logFreeBytes - plan.log.freeBytes) > -plan.log.deficitBytes / 2
     const isLow = this.warning.isLow || this.#withoutInodes !== undefined
-    if (hasChanged || isLow || this.keeper!.isDue || count % pollsPerRound === 0)
+    if (hasChanged || isLow || this.manager!.isDue || count % pollsPerRound === 0)
       await this.review()
     const delayMs = Math.min(pollIntervalMs, this.#parts.config.purgeIntervalMs || Infinity)
     if (!this.#isStopped)
@@ -230,7 +230,7 @@ export class SpaceKeeper {
 
   async #round(): Promise<void> {
     this.#isSurveyStale = false
-    const measured = await new Promise<Measurement | undefined>((done) => this.keeper!.review(done))
+    const measured = await new Promise<Measurement | undefined>((done) => this.manager!.review(done))
     if (measured === undefined)
       this.gate.grant({ creditBytes: Infinity, overdraftBytes: 0, stepBytes: 16 * mebibyte })
     else if (!this.#isStopped) this.#conclude(measured)
@@ -277,7 +277,7 @@ export class SpaceKeeper {
   #conclude(measured: Measurement): void {
     const { plan, files } = measured
     const driver = this.#driver!
-    const { isSound, isStuck } = this.keeper!
+    const { isSound, isStuck } = this.manager!
     // A snapshot starts a new log too. Making room must not be what stops the writes.
     const mayRoll = this.#mayWrite(preallocationStepMax, 'log')
     if (isSound && mayRoll && mayPurgeEarly(this.#parts.config)) {

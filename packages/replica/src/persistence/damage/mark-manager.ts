@@ -24,7 +24,7 @@ const markDelays = { writeMs: 200, syncMs: 5_000 } as const
 /** With these, a copy of the mark fits into one sector. */
 const epochEndCountMax = 16
 
-export class MarkKeeper {
+export class MarkManager {
   /** In ascending order. Readers of the log share the array. */
   readonly epochEnds: Zxid[] = []
   readonly #options: DiskHistoryOptions

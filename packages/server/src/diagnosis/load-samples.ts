@@ -29,7 +29,7 @@ interface Counts {
   readonly buckets: readonly number[]
 }
 
-export class LoadHistory {
+export class LoadSamples {
   readonly #inspection: ServerInspection
   readonly #metrics: ServerMetrics
   readonly #samples: LoadSample[] = []

@@ -17,7 +17,7 @@ import {
 import { formatQuotaText, parseQuotaText, type QuotaText } from './quota-text.ts'
 import type { TreeState } from '../store/tree-state.ts'
 
-export class QuotaKeeper {
+export class QuotaManager {
   readonly #state: TreeState
   readonly #platform: Platform
   readonly #table = new QuotaTable()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { DigestHistory, ObservedHistory } from '../../src/monitoring/digest-history.ts'
+import { DigestSamples, ObservedHistory } from '../../src/monitoring/digest-samples.ts'
 
 function txn(digest: bigint): Uint8Array {
   const bytes = Buffer.alloc(40)
@@ -8,9 +8,9 @@ function txn(digest: bigint): Uint8Array {
   return bytes.subarray(0)
 }
 
-describe('DigestHistory', () => {
+describe('DigestSamples', () => {
   it('keeps the last 8 bytes of every 128th transaction', () => {
-    const history = new DigestHistory()
+    const history = new DigestSamples()
     for (let zxid = 1; zxid <= 300; zxid++) history.record(zxid, txn(BigInt(-zxid)), 0, 40)
     assert.deepEqual(
       [...history.entries()],
@@ -22,7 +22,7 @@ describe('DigestHistory', () => {
   })
 
   it('lists a zxid once if a load replays it again, and needs no copy of the log', () => {
-    const digests = new DigestHistory()
+    const digests = new DigestSamples()
     const observer = new ObservedHistory({ digests, ensemble: { appended() {} } })
     for (const zxid of [128, 256, 384]) observer.applied(zxid, txn(1n), 0, 40)
     observer.replaying(256, txn(2n), 0, 40)
@@ -31,7 +31,7 @@ describe('DigestHistory', () => {
   })
 
   it('forgets the oldest', () => {
-    const history = new DigestHistory()
+    const history = new DigestSamples()
     for (let i = 1; i <= 1_030; i++) history.record(i * 128, txn(1n), 0, 40)
     const zxids = [...history.entries()].map(([zxid]) => zxid)
     assert.equal(zxids.length, 1_024)

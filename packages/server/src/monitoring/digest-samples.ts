@@ -12,7 +12,7 @@ const digestLength = 8
 export type Digest = readonly [zxid: Zxid, digest: bigint]
 
 /** The tree's digest at every 128th zxid. The word `hash` prints them so that replicas can be compared. */
-export class DigestHistory {
+export class DigestSamples {
   #entries = new Recent<Digest>(entriesMax)
 
   /** `bytes[start, end)` is a transaction that ends with a digest. */
@@ -43,7 +43,7 @@ export class DigestHistory {
 
 export interface ObservedHistoryOptions {
   /** Undefined if transactions have no digest. */
-  readonly digests: DigestHistory | undefined
+  readonly digests: DigestSamples | undefined
   /** Undefined on a standalone server, which also records no digests while it replays its log. */
   readonly ensemble: { appended(lengthBytes: number): void } | undefined
   /** Undefined unless tracing is on. */

@@ -22,15 +22,15 @@ import type { LogSink } from '../logging/server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 import { SnapshotJob } from './snapshot-job.ts'
 import { SnapshotPacer } from './snapshot-pacer.ts'
-import type { SpaceKeeper } from './space/space-keeper.ts'
+import type { SpaceManager } from './space/space-manager.ts'
 import { isStoredMode } from './tree-stores.ts'
 import { newGzipCompressor } from '../platform/native-gzip.ts'
 
-export class SnapshotKeeper {
+export class SnapshotManager {
   /** The last snapshot that ended, and why it failed if it did. */
   last: { readonly path: string; readonly error: Error | undefined } | undefined
   readonly isStoreDeleted: () => Promise<boolean>
-  readonly #space: SpaceKeeper
+  readonly #space: SpaceManager
   readonly #config: ServerConfig
   readonly #log: LogSink<LogCode>
   readonly #meters: ServerMeters
@@ -41,7 +41,7 @@ export class SnapshotKeeper {
   constructor(parts: {
     readonly config: ServerConfig
     readonly disk: Disk
-    readonly space: SpaceKeeper
+    readonly space: SpaceManager
     readonly log: LogSink<LogCode>
     readonly meters: ServerMeters
     readonly isStoreDeleted: () => Promise<boolean>
@@ -72,11 +72,11 @@ export class SnapshotKeeper {
       const durationMs = performance.now() - startedAtMs
       if (error === undefined) this.#reportWritten(writer, durationMs)
       else this.#reportFailed(writer, error)
-      if (error === undefined) this.#space.keeper?.snapshotWritten(writer.path)
+      if (error === undefined) this.#space.manager?.snapshotWritten(writer.path)
       this.#space.snapshotEnded(error)
       // Whoever has asked for an export must find only the new one.
-      const { keeper } = this.#space
-      if (keeper !== undefined && isStoredMode(this.#config)) keeper.review(finish)
+      const { manager } = this.#space
+      if (manager !== undefined && isStoredMode(this.#config)) manager.review(finish)
       else finish()
     }
     const finish = (): void => {

@@ -55,7 +55,7 @@ export interface Measurement {
 /** Twice the default of `snapSizeLimitInKb`. */
 const undoLogUnitsMax = 8_192
 
-export class DirectoryKeeper {
+export class DirectoryManager {
   historyBytesMax: number = Infinity
   /** See `ValueArchive.fromMs`. */
   undoFromMs = 0

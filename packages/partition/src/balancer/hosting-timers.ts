@@ -30,7 +30,7 @@ export interface HostingSample {
   readonly groups: readonly { record: GroupRecord; status: GroupStatus | undefined }[]
 }
 
-export class HostingHistory {
+export class HostingTimers {
   readonly #intervalMs: number
   #presenceByServer = new Map<number, Presence>()
   #changingSinceMsByGroup = new Map<GroupId, number>()

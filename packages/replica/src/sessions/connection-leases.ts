@@ -21,7 +21,7 @@ export function expiryGraceMs(tickTimeMs: number): number {
 
 export interface LeasedConnection {
   readonly link: ClientLink
-  readonly lease: SessionLease
+  readonly lease: ConnectionLease
   readonly sessionTimeoutMs: number
   readonly isClosed: boolean
   readonly isInputPaused: boolean
@@ -43,8 +43,8 @@ export interface LeasePorts<Connection> {
   drop(connection: Connection, code: LogCode, reason: string): void
 }
 
-/** The state of one connection. Only `SessionLeases` changes it. */
-export class SessionLease {
+/** The state of one connection. Only `ConnectionLeases` changes it. */
+export class ConnectionLease {
   /** Output may be sent until this time. There is no limit without a session. */
   untilMs: number = Infinity
   /** The session's last activity, the last for which a confirmation was requested, and the last that is confirmed. */
@@ -83,7 +83,7 @@ type Round<Connection> = Map<Connection, number>
 /** How often withheld output looks for a term. */
 const retryMs = 20
 
-export class SessionLeases<Connection extends LeasedConnection> {
+export class ConnectionLeases<Connection extends LeasedConnection> {
   readonly #ports: LeasePorts<Connection>
   /** The connections with activity for the next round. */
   #active = new Set<Connection>()

@@ -23,7 +23,7 @@ const periodsPerMemberMax = 256
 /** Includes members that have been removed. */
 const membersMax = 256
 
-export class RoleHistory {
+export class RolePeriods {
   readonly #evidenceByServerId = new Map<number, Recent<Evidence>>()
 
   /** Times must not decrease. */

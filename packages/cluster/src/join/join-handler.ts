@@ -21,7 +21,7 @@ import { type AddressChoice, joinAddressOf, membershipOfText } from './addresses
 import { describeAnswers, type JoinCaller } from './caller.ts'
 import type { ClusterReply, JoinRequest, RefusedReply } from './messages.ts'
 
-export interface AdmissionParts extends AddressChoice {
+export interface JoinHandlerParts extends AddressChoice {
   readonly client: ZooKeeper
   readonly registry: Registry
   readonly caller: JoinCaller
@@ -35,9 +35,9 @@ export interface AdmissionParts extends AddressChoice {
 const occupantTimeoutMs = 3_000
 
 /** @throws Error if the request may succeed later */
-export async function admit(request: JoinRequest, parts: AdmissionParts): Promise<ClusterReply> {
+export async function admit(request: JoinRequest, parts: JoinHandlerParts): Promise<ClusterReply> {
   try {
-    return await new Admission(request, parts).run()
+    return await new JoinHandler(request, parts).run()
   } catch (error) {
     if (error instanceof ClusterError && error.code === 'MEMBER_RETIRED')
       return { type: 'refused', code: 'JOIN_RETIRED', reason: error.message }
@@ -49,12 +49,12 @@ export async function admit(request: JoinRequest, parts: AdmissionParts): Promis
   }
 }
 
-class Admission {
+class JoinHandler {
   readonly #request: JoinRequest
-  readonly #parts: AdmissionParts
+  readonly #parts: JoinHandlerParts
   readonly #joiner: Member
 
-  constructor(request: JoinRequest, parts: AdmissionParts) {
+  constructor(request: JoinRequest, parts: JoinHandlerParts) {
     this.#request = request
     this.#parts = parts
     this.#joiner = { ...parseServerLine(0, request.line), isVoter: false }

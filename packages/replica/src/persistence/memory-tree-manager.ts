@@ -13,9 +13,9 @@ import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
 import type { HistoryLogOptions } from './history-log-reader.ts'
-import type { LoadedTree, LoadRequest, TreeKeeper } from './tree-keeper.ts'
+import type { LoadedTree, LoadRequest, TreeManager } from './tree-manager.ts'
 
-export class MemoryTreeKeeper implements TreeKeeper {
+export class MemoryTreeManager implements TreeManager {
   readonly flusher: undefined = undefined
   readonly isTreeKept = true
   readonly #options: DiskHistoryOptions

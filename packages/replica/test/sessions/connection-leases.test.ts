@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock } from '../../../testkit/src/in-memory/virtual-clock.ts'
-import { SessionLease, SessionLeases } from '../../src/sessions/session-leases.ts'
+import { ConnectionLease, ConnectionLeases } from '../../src/sessions/connection-leases.ts'
 
 /** One connection with a timeout of 12 s. */
 function fixture({ isCommitted = true, isStandalone = false } = {}) {
@@ -20,12 +20,12 @@ function fixture({ isCommitted = true, isStandalone = false } = {}) {
   }
   const connection = {
     link,
-    lease: new SessionLease(),
+    lease: new ConnectionLease(),
     sessionTimeoutMs: 12_000,
     isClosed: false,
     isInputPaused: false,
   }
-  const leases = new SessionLeases({
+  const leases = new ConnectionLeases({
     clock: {
       get nowMs() {
         return clock.nowMs()
@@ -241,7 +241,7 @@ test('an answer from an ended term does not vouch for a reconnect', async () => 
   await clock.advance(1_000)
   leases.termEnded()
   confirm()
-  const next = { ...connection, lease: new SessionLease() }
+  const next = { ...connection, lease: new ConnectionLease() }
   leases.begin(next, { atMs: 1_000, isCommitted: false })
   leases.write(next, Uint8Array.of(1), 1)
   assert.deepEqual(sent, [])

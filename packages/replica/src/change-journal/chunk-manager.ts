@@ -35,7 +35,7 @@ export interface JournalDriver {
   report(report: ReplicaReport<LogCode>): void
 }
 
-export interface ChunkKeeperParts {
+export interface ChunkManagerParts {
   readonly settings: JournalSettings
   /** Undefined if the chunks are kept only in memory. */
   readonly disk: Disk | undefined
@@ -58,14 +58,14 @@ const limitedBytesMin = 1_048_576
 const diskFullPauseMs = 60_000
 const failureReportIntervalMs = 60_000
 
-export class ChunkKeeper {
+export class ChunkManager {
   readonly chunks: ChunkList
   readonly files: SegmentFiles | undefined
   readonly loans: LogLoans | undefined
   index: JournalIndex = new JournalIndex()
   /** Whether the changes before the live chunks are missing for a reason other than retention. */
   isGapOpen = false
-  readonly #parts: ChunkKeeperParts
+  readonly #parts: ChunkManagerParts
   readonly #writeOpenChunk: () => void
   #bytesMax: number
   /** Whether files may hold only entries of a history that has been undone. */
@@ -74,7 +74,7 @@ export class ChunkKeeper {
   #pausedUntilMs = -Infinity
   #failureReportedMs = -Infinity
 
-  constructor(parts: ChunkKeeperParts, writeOpenChunk: () => void, stopBorrowing: () => void) {
+  constructor(parts: ChunkManagerParts, writeOpenChunk: () => void, stopBorrowing: () => void) {
     const { settings, disk, dataDirectory, platform } = parts
     const failed = (error: Error): void => this.#diskFailed(error)
     this.#parts = parts

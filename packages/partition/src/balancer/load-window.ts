@@ -12,7 +12,7 @@ const sustainedSamples = 3
 /** The samples for which the demand must be low before a group is retired. */
 const peakSamples = 24
 
-export class LoadHistory {
+export class LoadWindow {
   readonly #policy: LoadPolicy
   readonly #meter = new LoadMeter(sampleWeight)
   #demands: number[] = []

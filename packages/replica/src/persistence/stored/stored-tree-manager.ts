@@ -27,7 +27,7 @@ import { HistoryLoadPacer, type ReceivedSnapshot } from '../history-load-pacer.t
 import type { HistoryLogOptions } from '../history-log-reader.ts'
 import { ObservedReplay } from '../observed-replay.ts'
 import { RecentProposals } from '../recent-proposals.ts'
-import type { LoadedTree, LoadRequest, TreeKeeper } from '../tree-keeper.ts'
+import type { LoadedTree, LoadRequest, TreeManager } from '../tree-manager.ts'
 import type { FileSpool } from './files/file-spool.ts'
 import { FileTransfers } from './files/file-transfers.ts'
 import { type FlushCounters, type FlusherHost, StoreFlusher } from './store-flusher.ts'
@@ -37,7 +37,7 @@ const flushTxnCountDefault = 20_000
 
 type StoredOptions = DiskHistoryOptions & StoreLocation & { readonly store: StoreOptions }
 
-export class StoredTreeKeeper implements TreeKeeper {
+export class StoredTreeManager implements TreeManager {
   readonly isTreeKept = false
   flusher: StoreFlusher | undefined
   /** Undefined if the store's files cannot be copied. */

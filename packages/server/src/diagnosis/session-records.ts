@@ -30,7 +30,7 @@ const endRequestsMax = 2_048
 /** An older request has failed, and does not explain an expiry. */
 const endRequestAgeMsMax = 60_000
 
-export class SessionHistory {
+export class SessionRecords {
   readonly #disconnected = new TransientMap<SessionId, { id: SessionId; last: LastConnection }>()
   readonly #expired = new Recent<EndedSession>(expiredMax)
   readonly #closed = new Recent<EndedSession>(closedMax)

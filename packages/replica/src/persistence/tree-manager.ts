@@ -25,7 +25,7 @@ export interface LoadRequest {
 }
 
 /** One operation is in flight at a time, and the log is closed meanwhile. */
-export interface TreeKeeper {
+export interface TreeManager {
   /** Set while a stored tree is open. */
   readonly flusher: StoreFlusher | undefined
   /** Whether the tree is still usable after {@link release}. */

@@ -25,7 +25,7 @@ interface Applicant {
   isInvited: boolean
 }
 
-export class Admission {
+export class VoteRestoration {
   readonly #server: Server
   readonly #peers: Peers
   readonly #reads: ReadIndex
