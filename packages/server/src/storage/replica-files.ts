@@ -59,7 +59,11 @@ export class ReplicaFiles {
   constructor(parts: ReplicaFilesOptions) {
     const { config, machine, reports } = parts
     const disk = machine.openDisk({ chooseSyncMode: () => 'threaded', hasBackground: true })
-    const space = new SpaceManager({ ...parts, disk, compact: () => this.stores?.files.compact?.() })
+    const space = new SpaceManager({
+      ...parts,
+      disk,
+      compact: () => this.stores?.files.compact?.(),
+    })
     this.space = space
     const isStoreDeleted = async (): Promise<boolean> =>
       (await this.stores?.files.isDeleted?.()) === true

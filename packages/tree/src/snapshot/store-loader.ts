@@ -34,7 +34,12 @@ export class StoreLoader implements TreeLoader {
   #outcomeBounds: OutcomeBounds | undefined
   #previous = absent
 
-  constructor(state: TreeState, quotas: QuotaManager, outcomes: OutcomeTable, complete: () => void) {
+  constructor(
+    state: TreeState,
+    quotas: QuotaManager,
+    outcomes: OutcomeTable,
+    complete: () => void,
+  ) {
     this.#state = state
     this.#quotas = quotas
     this.#outcomes = outcomes

@@ -230,7 +230,9 @@ export class SpaceManager {
 
   async #round(): Promise<void> {
     this.#isSurveyStale = false
-    const measured = await new Promise<Measurement | undefined>((done) => this.manager!.review(done))
+    const measured = await new Promise<Measurement | undefined>((done) =>
+      this.manager!.review(done),
+    )
     if (measured === undefined)
       this.gate.grant({ creditBytes: Infinity, overdraftBytes: 0, stepBytes: 16 * mebibyte })
     else if (!this.#isStopped) this.#conclude(measured)
