@@ -68,6 +68,9 @@ const allow = {
 const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|partition|simulator'
 // Only the factory and the deprecated exports may import from an engine's folder.
 const engines = ['standalone', 'zab', 'raft', 'paxos']
+const server = '^packages/server/src'
+// The entry points of the server package and its threads, and the facade for the admin server.
+const serverRoots = `${server}/(index|internal|server|server-operations|partitions/group-worker)\\.ts`
 
 module.exports = {
   forbidden: [
@@ -89,6 +92,28 @@ module.exports = {
       severity: 'error',
       from: { path: '^packages/console/src' },
       to: { path: '^packages/admin/', dependencyTypesNot: ['type-only'] },
+    },
+    {
+      name: 'core-imports-no-feature',
+      severity: 'error',
+      from: { path: server, pathNot: [`${server}/features/`, serverRoots] },
+      to: { path: `${server}/features/` },
+    },
+    {
+      name: 'feature-imports-only-types-of-another',
+      severity: 'error',
+      from: { path: `${server}/features/([^/]+)/` },
+      to: {
+        path: `${server}/features/`,
+        pathNot: `${server}/features/$1/`,
+        dependencyTypesNot: ['type-only'],
+      },
+    },
+    {
+      name: 'feature-does-not-use-the-facade',
+      severity: 'error',
+      from: { path: `${server}/(core|features)/` },
+      to: { path: serverRoots },
     },
     ...engines.map((engine) => ({
       name: `engine-is-private:${engine}`,

@@ -15,7 +15,10 @@ function inEachPackage(file: string): readonly string[] {
 }
 
 /** What puts a server together. */
-const assembly = source('server', 'machine.ts network/addresses.ts replica-driver.ts server.ts')
+const assembly = [
+  source('server', 'core features/index.ts server-operations.ts server.ts'),
+  source('server', 'machine.ts network/addresses.ts replica-driver.ts'),
+]
 const consensus = [
   assembly,
   source('consensus'),
@@ -57,17 +60,21 @@ const backups = [
   source('cli', 'backup restore'),
   source('data-tools', 'commit files reporting.ts restore servers'),
   source('log', 'backup'),
-  source('server', 'backup'),
+  source('server', 'features/backup'),
 ]
 const partitions = [
   source('cli', 'partitions'),
   source('partition'),
   source('replica', 'group'),
-  source('server', 'partitions'),
+  source('server', 'features/group-features.ts partitions'),
   source('tree', 'partition'),
 ]
-const joining = [source('cli', 'leave'), source('cluster'), source('server', 'autopilot join')]
-const maintenance = [source('cli', 'maintenance status'), source('server', 'maintenance')]
+const joining = [
+  source('cli', 'leave'),
+  source('cluster'),
+  source('server', 'features/autopilot join'),
+]
+const maintenance = [source('cli', 'maintenance status'), source('server', 'features/maintenance')]
 const security = [
   source('gssapi'),
   source('protocol', 'sasl'),
@@ -118,12 +125,12 @@ const table: Readonly<Record<string, Paths>> = {
 
   'interop/accept-loss': [files, source('cli', 'accept-loss'), source('data-tools', 'accept-loss history')],
   'interop/access': [grants, source('client', 'auth')],
-  'interop/access-effects': [grants, source('server', 'diagnosis')],
+  'interop/access-effects': [grants, source('server', 'features/diagnosis')],
   'interop/bucket': backups,
   'interop/bulk-history': history,
   'interop/chart-values': 'deploy/helm',
   'interop/client': [client, requests, source('cli', 'arguments connection scripting shell terminal')],
-  'interop/console': [source('admin'), source('console'), source('server', 'diagnosis'), 'scripts/build-console.ts'],
+  'interop/console': [source('admin'), source('console'), source('server', 'features/diagnosis'), 'scripts/build-console.ts'],
   'interop/continuity': [consensus, maintenance],
   'interop/crash': [files, space],
   'interop/cuts': [client, source('replica', 'hold'), source('tree', 'outcomes')],
@@ -133,7 +140,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/distance': consensus,
   'interop/floods': [source('cli', 'traffic'), source('replica', 'admission connection front sessions'), source('server', 'event-loop')],
   'interop/foreign': [requests, monitoring, source('cli', 'ensemble'), 'README.md', 'docs/getting-started.md'],
-  'interop/forget': [history, source('cli', 'scripting'), source('replica', 'access'), source('server', 'forget')],
+  'interop/forget': [history, source('cli', 'scripting'), source('replica', 'access'), source('server', 'features/forget')],
   'interop/health': [monitoring, source('server', 'disk event-loop')],
   'interop/image': [startup, bundles, 'deploy/compose', 'deploy/image', 'deploy/systemd'],
   'interop/image-switch': [source('config'), 'deploy/image'],
@@ -141,7 +148,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/judgement': source('simulator', 'checkers history'),
   'interop/kills': [recipes, source('replica', 'sessions')],
   'interop/leader-zone': [maintenance, source('replica', 'member')],
-  'interop/memory': [source('replica', 'memory'), source('server', 'memory storage/rocksdb')],
+  'interop/memory': [source('replica', 'memory'), source('server', 'features/memory memory storage/rocksdb')],
   'interop/metrics': [monitoring, source('admin', 'metrics'), 'deploy/grafana', 'deploy/prometheus'],
   'interop/migration': [consensus, source('config'), 'docs/guides/migrate-from-apache.md'],
   'interop/mirror': [history, source('client', 'changes')],
@@ -163,7 +170,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/test-fixtures': [source('cli', 'ensemble'), 'examples'],
   'interop/testkit': [source('testkit'), tarballs],
   'interop/timing': [source('consensus'), source('security', 'tls'), source('server', 'disk event-loop')],
-  'interop/traces': [source('client', 'node'), source('server', 'tracing')],
+  'interop/traces': [source('client', 'node'), source('server', 'features/tracing')],
   'interop/undo': undo,
   'interop/undo-access': [history, grants],
   'interop/undo-full': oldValues,
@@ -184,7 +191,7 @@ const table: Readonly<Record<string, Paths>> = {
   'long/clickhouse': [source('replica', 'keeper'), 'harness/named-programs.ts', 'interop/main.ts'],
   'long/damage': [source('log', 'damage recovery'), source('replica', 'persistence/damage')],
   'long/debian': packaging,
-  'long/disaster': [source('server', 'backup/bucket'), 'scripts/packaging'],
+  'long/disaster': [source('server', 'features/backup/bucket'), 'scripts/packaging'],
   'long/dist': packaging,
   'long/faults': source('consensus'),
   'long/fixed-seeds': [simulation, source('consensus')],

@@ -16,12 +16,12 @@ const sourceMapComment = /^\/\/# sourceMappingURL=.*$/m
 /** No module imports the entry point of a thread or a process. */
 export const workerModules: readonly string[] = [
   'packages/admin/dist/v1/undo/undo-worker.js',
-  'packages/server/dist/backup/backup-worker.js',
+  'packages/server/dist/features/backup/backup-worker.js',
   'packages/config/dist/reload/config-worker.js',
   'packages/server/dist/partitions/group-worker.js',
   'packages/server/dist/storage/file-check/scan-worker.js',
   'packages/server/dist/storage/undo/search-worker.js',
-  'packages/server/dist/tracing/trace-worker.js',
+  'packages/server/dist/features/tracing/trace-worker.js',
 ]
 
 export function assembleLibraries(): void {

@@ -36,7 +36,7 @@ const common: BuildOptions = {
 // This process counts against the server's memory budget, and the shared chunks would double its size.
 await build({
   ...common,
-  entryPoints: [join(rootDirectory, 'packages/server/src/backup/backup-worker.ts')],
+  entryPoints: [join(rootDirectory, 'packages/server/src/features/backup/backup-worker.ts')],
 })
 
 // A chunk loads in one event-loop iteration of a serving server. Entry points divide the API's schemas and routes into small chunks.
@@ -59,7 +59,7 @@ const { metafile } = await build({
     'scan-worker': join(rootDirectory, 'packages/server/src/storage/file-check/scan-worker.ts'),
     'search-worker': join(rootDirectory, 'packages/server/src/storage/undo/search-worker.ts'),
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),
-    'trace-worker': join(rootDirectory, 'packages/server/src/tracing/trace-worker.ts'),
+    'trace-worker': join(rootDirectory, 'packages/server/src/features/tracing/trace-worker.ts'),
     'undo-worker': join(rootDirectory, 'packages/admin/src/v1/undo/undo-worker.ts'),
     'watchdog-process': join(source, 'shadow/watchdog-process.ts'),
   },

@@ -27,7 +27,7 @@ test('a changed test selects only its own suite', () => {
 })
 
 test('a source file selects the slow suites that load it, and the suites that list its folder', () => {
-  const names = affectedBy('packages/server/src/tracing/txn-timer.ts')
+  const names = affectedBy('packages/server/src/features/tracing/txn-timer.ts')
   assert.match(names[0], /^slow\/(server|files)$/)
   for (const name of ['slow/server', 'slow/admin', 'interop/traces'])
     assert.ok(names.includes(name))

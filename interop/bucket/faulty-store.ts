@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { after, type TestContext } from 'node:test'
 import { Minio, storeEnvironment } from '../../harness/minio.ts'
-import { Bucket, collect } from '../../packages/server/src/backup/bucket/bucket.ts'
+import { Bucket, collect } from '../../packages/server/src/features/backup/bucket/bucket.ts'
 
 export interface Exchange {
   /** The method and the URL. */

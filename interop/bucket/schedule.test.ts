@@ -7,7 +7,7 @@ import { ZooKeeper } from '@quorate/client'
 import { quorate, startQuorate } from '../../harness/quorate-server.ts'
 import { until } from '../../harness/wait.ts'
 import { backupsIn, untilArchived } from '../../packages/cli/test/restore/archive.ts'
-import { BackupDirectory } from '../../packages/server/src/backup/backup-directory.ts'
+import { BackupDirectory } from '../../packages/server/src/features/backup/backup-directory.ts'
 import { startStandalone, temporaryDirectory } from '../../packages/server/test/server-fixture.ts'
 import { faultyStore, hang, minio, refuse } from './faulty-store.ts'
 

@@ -11,7 +11,7 @@ import type { ServerKind } from '../../harness/server-process.ts'
 import { slowDiskWrapper, VariableDelay } from '../../harness/slow-disk.ts'
 import { TcpProxy } from '../../harness/tcp-proxy.ts'
 import { until } from '../../harness/wait.ts'
-import { BusyClients } from '../../packages/server/test/maintenance/busy-clients.ts'
+import { BusyClients } from '../../packages/server/test/features/maintenance/busy-clients.ts'
 
 const timeout = 240_000
 const shared = [

@@ -71,11 +71,11 @@ export {
 export { dynamicFilePath, formatDynamicFile, type MembershipFiles } from '@quorate/config/internal'
 export { FileMembershipStore } from './membership-store/file-membership-store.ts'
 export { DataLock, lockDirectories, type Releasable } from './storage/data-lock.ts'
-export type { ObservedRole } from './diagnosis/role-periods.ts'
-export type { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
-export type { ElectionEvent, StallEvent } from './diagnosis/server-events.ts'
-export { lastContactOf } from './diagnosis/session-cause.ts'
-export { type EndedSession, lastConnectionOf } from './diagnosis/session-records.ts'
+export type { ObservedRole } from './features/diagnosis/role-periods.ts'
+export type { ServerDiagnosis } from './features/diagnosis/server-diagnosis.ts'
+export type { ElectionEvent, StallEvent } from './features/diagnosis/server-events.ts'
+export { lastContactOf } from './features/diagnosis/session-cause.ts'
+export { type EndedSession, lastConnectionOf } from './features/diagnosis/session-records.ts'
 export type { Machine } from './machine.ts'
 export type {
   EnsembleView,
@@ -166,10 +166,13 @@ export {
 } from './join/open-leave.ts'
 // For the admin server.
 export { RateLimitedLog } from './logging/rate-limited-log.ts'
-export type { Transfer } from './maintenance/leadership.ts'
-export type { DrainStatus, Maintenance } from './maintenance/maintenance.ts'
-export { MaintenanceError, type MaintenanceErrorCode } from './maintenance/maintenance-error.ts'
-export type { ServerOperations } from './monitoring/server-operations.ts'
+export type { Transfer } from './features/maintenance/leadership.ts'
+export type { DrainStatus, Maintenance } from './features/maintenance/maintenance.ts'
+export {
+  MaintenanceError,
+  type MaintenanceErrorCode,
+} from './features/maintenance/maintenance-error.ts'
+export type { ServerOperations } from './server-operations.ts'
 export { listeningHost } from './network/addresses.ts'
 export { plainAddress } from '@quorate/client/internal'
 export type { HttpsAcceptor } from '@quorate/security/tls'

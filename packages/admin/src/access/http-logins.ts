@@ -35,8 +35,8 @@ export class HttpLogins {
       throw new HttpError(429, 'TOO_MANY_LOGINS', message, { retryAfterSeconds: 1 })
     }
     const { log } = this.#context
-    const { diagnosis, audit } = this.#context.operations() ?? {}
-    const access = diagnosis?.replica.inspection.access
+    const { inspection, audit } = this.#context.operations() ?? {}
+    const access = inspection?.access
     const { throttle = this.#earlyThrottle, policy = noPolicy } = access ?? {}
     const checked = digestAttempt(id, policy, this.#context.superDigest(), Date.now())
     // Only ACLs know the passwords of other names, so each new one counts as a guess.

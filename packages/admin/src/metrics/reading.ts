@@ -36,7 +36,7 @@ export interface Reading {
   readonly memory?: ServerOperations['memory']
   readonly shedding: ServerOperations['shedding'] | undefined
   readonly admissions: ServerOperations['admission']['counters'] | undefined
-  readonly access?: ServerOperations['diagnosis']['replica']['inspection']['access'] | undefined
+  readonly access?: Inspection['access'] | undefined
   /** A number that `mntr` also prints, by its name there without `zk_`. */
   figure(name: string): number | undefined
 }
@@ -61,7 +61,7 @@ export function takeReading(context: MetricsContext): Reading {
     memory: context.operations()?.memory,
     shedding: context.operations()?.shedding,
     admissions: context.operations()?.admission.counters,
-    access: context.operations()?.diagnosis.replica.inspection.access,
+    access: context.operations()?.inspection.access,
     figure: (name) => (figures.has(name) ? Number(figures.get(name)) : undefined),
   }
 }

@@ -149,7 +149,7 @@ async function stage(
     fileName: stagedName,
   })
   await replyOf((done) => void new SnapshotJob(writer, done))
-  const { rules, zxid } = context.requireOperations().diagnosis.replica.inspection.access.policy
+  const { rules, zxid } = context.requireOperations().inspection.access.policy
   const latest = zxid === 0 ? undefined : { rules, zxid, origin: 'the replaced state' }
   return { zxid: state.tree.lastZxid, warnings: restoredAccessWarnings(state.tree, latest) }
 }

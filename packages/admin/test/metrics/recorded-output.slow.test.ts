@@ -116,8 +116,8 @@ it('keeps the output of a loading and a standalone server with RocksDB and backu
 it('keeps the output of the members of an ensemble with autopilot and autoscaling', async () => {
   const settings = {
     'quorate.admin.requestsPerSecond': 0,
-    reconfigEnabled: true,
-    'quorate.autopilot': true,
+    reconfigEnabled: 'true',
+    'quorate.autopilot': 'true',
     'quorate.autoscale.observers': '0..2',
   }
   await using ensemble = await startEnsemble(3, { admin: true, settings })
@@ -132,7 +132,7 @@ it('keeps the output of a partitioned server', async () => {
   await using server = await startAdminServer({
     'quorate.partitions': '/t/*',
     'quorate.partitions.groups': 1,
-    'quorate.partitions.threads': true,
+    'quorate.partitions.threads': 'true',
   })
   await (await server.client()).create('/t')
   await checkOutput('partitioned', () => outputOf(server))

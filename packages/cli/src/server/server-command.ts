@@ -19,6 +19,7 @@ import {
   type ConfigNotice,
   ConfigReader,
   ConfigReloader,
+  prepareReload,
   resolveState,
   withServiceDefaults,
 } from '@quorate/server/internal'
@@ -103,7 +104,7 @@ async function serve(
     isJournal: writesToJournal(),
   })
   const log: ServerLog<LogCode> = output
-  const reloader = new ConfigReloader(state, reader, log)
+  const reloader = new ConfigReloader(state, reader, log, prepareReload)
   reloader.follow(({ logLevel }) => log.setLevel(logLevel))
   serveLocalReloads(reloader)
   process.on('SIGQUIT', () => reportQuit(log))

@@ -4,7 +4,7 @@ import { it } from 'node:test'
 import { adminRequest, adminSettings } from '../../../../harness/admin-api.ts'
 import { Ensemble, threeServers } from '../../../../harness/ensemble.ts'
 import { until } from '../../../../harness/wait.ts'
-import { BusyClients } from '../../../server/test/maintenance/busy-clients.ts'
+import { BusyClients } from '../../../server/test/features/maintenance/busy-clients.ts'
 import { run as status } from '../../src/status/status-command.ts'
 import { runTool } from '../tool-run.ts'
 

@@ -8,9 +8,12 @@ import { utf8Encode } from '@quorate/protocol'
 import { resolveConfig, type RunningServer, startServer } from '@quorate/server'
 import { freePorts } from '../../../../harness/ports.ts'
 import { until } from '../../../../harness/wait.ts'
-import { BackupDirectory } from '../../../server/src/backup/backup-directory.ts'
-import type { BackupStatus } from '../../../server/src/backup/backup-status.ts'
-import { DirectoryError, DirectoryProcess } from '../../../server/src/backup/directory-process.ts'
+import { BackupDirectory } from '../../../server/src/features/backup/backup-directory.ts'
+import type { BackupStatus } from '../../../server/src/monitoring/backup-status.ts'
+import {
+  DirectoryError,
+  DirectoryProcess,
+} from '../../../server/src/features/backup/directory-process.ts'
 import { LineLog } from '../../../../harness/line-log.ts'
 import { placed } from '../../../server/test/partitions/placed-units.ts'
 import { temporaryDirectory } from '../../../server/test/server-fixture.ts'

@@ -4,7 +4,7 @@ import * as fs from 'node:fs'
 import { join, relative } from 'node:path'
 import { mock } from 'node:test'
 import { Bucket, BucketError } from '@quorate/server/internal'
-import { S3Connection } from '../../../server/src/backup/bucket/s3-connection.ts'
+import { S3Connection } from '../../../server/src/features/backup/bucket/s3-connection.ts'
 import { run } from '../../src/restore/restore-command.ts'
 import { runTool } from '../tool-run.ts'
 

@@ -1,10 +1,17 @@
 /** Counts and audits the failed logins of peers and joining servers. */
-import type { ServerOperations } from '../monitoring/server-operations.ts'
+import type { AccessState } from '@quorate/replica/internal'
+import type { AuditLog } from './audit-log.ts'
 
+interface LoginRecords {
+  readonly inspection: { readonly access: Readonly<AccessState> }
+  readonly audit?: AuditLog['record'] | undefined
+}
+
+/** @param server undefined until the server has started */
 export function recordFailedLogin(
-  operations: ServerOperations | undefined,
+  server: LoginRecords | undefined,
   scheme: 'peer' | 'join',
   ip: string,
 ): void {
-  operations?.diagnosis.replica.inspection.access.loginFailed({ scheme, ip }, operations.audit)
+  server?.inspection.access.loginFailed({ scheme, ip }, server.audit)
 }

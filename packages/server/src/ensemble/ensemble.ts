@@ -10,7 +10,7 @@ import {
   type PeerPort as PortName,
 } from '@quorate/consensus'
 import type { EnsembleParts } from '@quorate/replica'
-import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
+import type { ServerObserver } from '../core/server-observers.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
 import type { Machine } from '../machine.ts'
@@ -48,7 +48,7 @@ export interface EnsembleOptions {
   readonly peerProof?: ProofWatch | undefined
   /** The driver is created after the ensemble, and is not accessed during construction. */
   readonly driver: () => ReplicaDriver
-  readonly diagnosis: ServerDiagnosis
+  readonly observer: Pick<ServerObserver, 'membershipChanged' | 'dialFailed'>
   readonly partitions?: PeerConnectionsOptions['partitions']
   readonly answer: PeerQuestionsOptions['answer']
 }
@@ -83,7 +83,7 @@ export class Ensemble {
 
   /** @throws ServerError RECOVERY_FAILED if a configuration file has disappeared since it was read */
   constructor(options: EnsembleOptions) {
-    const { config, machine, log, driver, diagnosis } = options
+    const { config, machine, log, driver, observer } = options
     const { serverId } = config
     const replica = (): ReplicaDriver['replica'] => driver().replica
     this.config = config
@@ -94,7 +94,7 @@ export class Ensemble {
     this.#addresses = new MemberAddresses(this.#files, this.#sockets.names)
     let active = this.#files.committed
     const memberships = new ObservedMemberships(this.#files, () => {
-      diagnosis.events.membershipChanged(active, this.#files.committed, monotonicMs())
+      observer.membershipChanged(active, this.#files.committed)
       active = this.#files.committed
       this.#ports?.follow(this.#own, this.#outwardHosts)
       this.#addresses.refresh()
@@ -127,7 +127,7 @@ export class Ensemble {
       enter: this.#enter,
       dialFailed: (id, reason) => {
         this.#alarm.dialFailed(id, reason, monotonicMs())
-        diagnosis.dialFailed(id)
+        observer.dialFailed(id)
       },
       gate: options.peerProof?.openGate({
         clock: { after: (delayMs, run) => driver().after(delayMs, run) },

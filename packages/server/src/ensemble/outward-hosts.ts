@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIP } from 'node:net'
-import { isLoopback } from '../diagnosis/open-risks.ts'
+import { isLoopback } from '../monitoring/open-risks.ts'
 import { listeningHost } from '../network/addresses.ts'
 
 /** An address, or a name such as localhost, does not count: it asks for loopback on purpose, for example behind a tunnel. */

@@ -28,6 +28,26 @@ import type { Enter } from '../network/peer-ports/peer-socket-link.ts'
  */
 export type NoAnswer = 'unreachable' | 'unsupported' | 'silent'
 
+/**
+ * The answer to each type of question. The fields come from another member, so the function must check them. It returns undefined if they
+ * are malformed.
+ */
+export type Questions = Readonly<Record<string, (question: Fields) => Answer | Promise<Answer>>>
+
+type Fields = Readonly<Record<string, unknown>>
+type Answer = object | undefined
+
+/** Undefined if the question is unknown or malformed. */
+export function answerFrom(questions: Questions, question: unknown): Answer | Promise<Answer> {
+  const fields = (question ?? {}) as Fields
+  const { type } = fields
+  const isKnown = typeof type === 'string' && Object.hasOwn(questions, type)
+  return isKnown ? questions[type]!(fields) : undefined
+}
+
+/** The time for an answer that is enough for TLS and SASL on a busy machine. */
+export const carefulAnswerMs = 3_000
+
 export interface PeerQuestionsOptions {
   readonly serverId: number
   readonly memberships: Pick<MembershipStore, 'committed'>

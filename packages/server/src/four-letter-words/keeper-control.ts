@@ -11,8 +11,6 @@ import type { KeeperControlWord } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 import type { LogSink } from '../logging/server-log.ts'
-import { MaintenanceError } from '../maintenance/maintenance-error.ts'
-import type { Maintenance } from '../maintenance/maintenance.ts'
 import type { RequestedSnapshots } from '../storage/requested-snapshots.ts'
 import type { InspectedServer } from './inspected-server.ts'
 
@@ -20,7 +18,7 @@ export interface KeeperControlParts {
   readonly config: ServerConfig
   readonly inspection: InspectedServer
   readonly snapshots: RequestedSnapshots
-  readonly maintenance: Maintenance
+  readonly transferLeadership: (to: number | undefined) => Promise<TransferOutcome>
   readonly log: LogSink<LogCode>
 }
 
@@ -29,6 +27,10 @@ interface Outcome {
   readonly type: 'done' | 'refused' | 'failed'
   readonly message: string
 }
+
+export type TransferOutcome =
+  | { readonly type: 'done'; readonly leaderId: number }
+  | { readonly type: 'refused' | 'failed'; readonly message: string }
 
 /** Keeper's replies, which scripts compare. */
 const sentByWord = {
@@ -102,7 +104,11 @@ export class KeeperControl {
     const { config, log } = this.#parts
     const isSnapshot = word === 'csnp'
     this.#allowedAtMsByWord[word] = Infinity
-    const outcome = await (isSnapshot ? this.#snapshot() : this.#transfer(word)).catch(outcomeOf)
+    const running = isSnapshot ? this.#snapshot() : this.#transfer(word)
+    const outcome = await running.catch(({ message }: Error): Outcome => ({
+      type: 'failed',
+      message,
+    }))
     this.#allowedAtMsByWord[word] = 0
     if (outcome.type === 'refused') return outcome
     const intervalMs = isSnapshot
@@ -128,14 +134,10 @@ export class KeeperControl {
   }
 
   async #transfer(word: 'rqld' | 'ydld'): Promise<Outcome> {
-    const { maintenance, inspection } = this.#parts
+    const { transferLeadership, inspection } = this.#parts
     const requested = word === 'rqld' ? inspection.configuration.serverId : undefined
-    const { to } = await maintenance.transferLeadership({ to: requested })
-    return { type: 'done', message: `Server ${to} leads now.` }
+    const outcome = await transferLeadership(requested)
+    if (outcome.type !== 'done') return outcome
+    return { type: 'done', message: `Server ${outcome.leaderId} leads now.` }
   }
-}
-
-function outcomeOf(error: Error): Outcome {
-  const isRefusal = error instanceof MaintenanceError && error.code !== 'TRANSFER_FAILED'
-  return { type: isRefusal ? 'refused' : 'failed', message: error.message }
 }

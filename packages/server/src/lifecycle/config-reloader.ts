@@ -15,7 +15,6 @@ import {
 } from '@quorate/config/internal'
 import type { LogCode, Membership } from '@quorate/consensus'
 import type { AuditLog } from '../audit/audit-log.ts'
-import { loadBackupSchedule } from '../backup/backup-switch.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { LiveSecrets } from '../secrets/live-secrets.ts'
 
@@ -57,12 +56,20 @@ export class ConfigReloader {
   secrets: LiveSecrets | undefined
   readonly #reader: Pick<ConfigReader, 'read'>
   readonly #log: LogSink<LogCode>
+  readonly #prepare: (live: LiveConfig) => Promise<void>
   readonly #followers = new Set<Follower>()
   #state: ConfigState
   #last: Promise<unknown> = Promise.resolve()
   #pendingCount = 0
 
-  constructor(state: ConfigState, reader: Pick<ConfigReader, 'read'>, log: LogSink<LogCode>) {
+  /** @param prepare loads what the new values need, and refuses the reload if it rejects */
+  constructor(
+    state: ConfigState,
+    reader: Pick<ConfigReader, 'read'>,
+    log: LogSink<LogCode>,
+    prepare: (live: LiveConfig) => Promise<void>,
+  ) {
+    this.#prepare = prepare
     this.#state = state
     this.#reader = reader
     this.#log = log
@@ -78,13 +85,6 @@ export class ConfigReloader {
     this.#followers.add(follower)
     void follower(this.#state.live)
     return () => void this.#followers.delete(follower)
-  }
-
-  /** Answers another member. Undefined if the question is about something else. */
-  answer(question: unknown): Promise<ReloadOutcome> | undefined {
-    return (question as { readonly type?: unknown } | null)?.type === 'reload'
-      ? this.reload()
-      : undefined
   }
 
   /** Never rejects. */
@@ -107,7 +107,7 @@ export class ConfigReloader {
       this.server?.membership,
     )
     const { apply, ...changes } = secrets?.plan(read, settings) ?? { ...settings, apply: undefined }
-    if (state.live.backup !== undefined) await loadBackupSchedule()
+    await this.#prepare(state.live)
     // The event must appear if either the old or the new log level shows it.
     const isHiddenAfter = !['trace', 'debug', 'info'].includes(state.live.logLevel)
     if (isHiddenAfter) this.#report(changes)

@@ -1,6 +1,6 @@
 /** A running server, either standalone or an ensemble member. */
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
-import type { ServerOperations } from '../monitoring/server-operations.ts'
+import type { ServerOperations } from '../server-operations.ts'
 import type { ServerError } from './server-error.ts'
 
 export interface RunningServer {

@@ -1,14 +1,9 @@
-/** What a server is built from: its caller's options, and the modules that those need. */
+/** What a server is built from. */
 import type { ProofWatch } from '@quorate/cluster/internal'
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
-import { type AgentFactory, agentFactoryOf } from '../autopilot/agent-factory.ts'
-import { loadBackupSchedule } from '../backup/backup-switch.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { Machine } from '../machine.ts'
 import type { AcceptJoin } from '../network/client-port/socket-link.ts'
-import type { PartitionHost } from '../partitions/partition-host.ts'
-import type { ServerTracer } from '../tracing/server-tracer.ts'
-import { traceSettingsOf } from '../tracing/trace-settings.ts'
 import type { ConfigReloader } from './config-reloader.ts'
 import type { ServerSecurity } from './server-security.ts'
 
@@ -36,29 +31,4 @@ export interface ServerOptions {
   readonly reloader?: ConfigReloader | undefined
   /** Where the server reads OpenTelemetry's variables (`OTEL_*`), such as `process.env`. Default: it reads none. */
   readonly traceEnvironment?: Readonly<Record<string, string | undefined>> | undefined
-}
-
-/** The code that only some servers need, and that is loaded only for them. */
-export interface OptionalModules {
-  readonly newAgent: AgentFactory | undefined
-  readonly Partitions: typeof PartitionHost | undefined
-  readonly tracer?: ServerTracer | undefined
-}
-
-export async function loadModules(options: ServerOptions): Promise<OptionalModules> {
-  const { backup, partitions } = options.config
-  if (backup !== undefined) await loadBackupSchedule()
-  return {
-    newAgent: await agentFactoryOf(options),
-    Partitions: partitions && (await import('../partitions/partition-host.ts')).PartitionHost,
-    tracer: await tracerOf(options),
-  }
-}
-
-async function tracerOf(options: ServerOptions): Promise<ServerTracer | undefined> {
-  const { config, ensemble, log, traceEnvironment = {} } = options
-  const settings = traceSettingsOf(config.tracesEndpoint, traceEnvironment, log)
-  if (settings === undefined) return undefined
-  const module = await import('../tracing/server-tracer.ts')
-  return new module.ServerTracer({ ...settings, log, serverId: ensemble?.serverId ?? 0 }, config)
 }

@@ -1,7 +1,7 @@
 import { lowHalf, type Zxid } from '@quorate/protocol'
 import type { HistoryObserver } from '@quorate/replica'
-import { Recent } from '../diagnosis/recent.ts'
-import type { TxnTimer } from '../tracing/txn-timer.ts'
+import { Recent } from './recent.ts'
+import type { TxnTracer } from '../core/tracer.ts'
 
 /** Apache ZooKeeper records the tree's digest every `interval` zxids, and keeps `entriesMax` of them. */
 const interval = 128
@@ -47,7 +47,7 @@ export interface ObservedHistoryOptions {
   /** Undefined on a standalone server, which also records no digests while it replays its log. */
   readonly ensemble: { appended(lengthBytes: number): void } | undefined
   /** Undefined unless tracing is on. */
-  readonly timer?: TxnTimer | undefined
+  readonly timer?: TxnTracer | undefined
 }
 
 /** Feeds the proposal sizes and tree digests that the four-letter words report, and the traces. */

@@ -1,18 +1,22 @@
 /** Exposes the running server's state to the four-letter words. */
 import { resolve } from 'node:path'
 import type { ServerConfig } from '@quorate/config'
+import type { Membership, MembershipStore } from '@quorate/consensus'
 import { type Disk, listSnapshots, versionDirectory } from '@quorate/log'
 import type { PartitionNode } from '@quorate/partition'
 import type { SessionId, Zxid } from '@quorate/protocol'
 import type {
   ConnectionView,
   LatencyView,
+  ServerReplica,
   ServerView,
   SessionsView,
   WatchesView,
 } from '@quorate/replica'
-import { type Exposure, ownRisks } from '../diagnosis/open-risks.ts'
-import type { BackupStatus } from '../backup/backup-status.ts'
+import type { AccessState } from '@quorate/replica/internal'
+import { type Exposure, ownRisks } from './open-risks.ts'
+import type { BackupStatus } from './backup-status.ts'
+import type { FeatureServices } from '../core/feature.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'
 import type { Digest, DigestSamples } from './digest-samples.ts'
@@ -56,6 +60,7 @@ export interface InspectionSources {
   readonly isDiskless: boolean
   /** Undefined on a standalone server. */
   readonly member: InspectedMember | undefined
+  readonly memberships?: Pick<MembershipStore, 'committed'> | undefined
   readonly digests: DigestSamples
   readonly port: ClientPort<ServedConnection>
   readonly disk: Disk
@@ -64,7 +69,7 @@ export interface InspectionSources {
   readonly health: ServerHealth
   /** Absent unless the server is partitioned. */
   readonly partitions?: PartitionHost | undefined
-  readonly backups?: { readonly status: BackupStatus | undefined } | undefined
+  readonly services: FeatureServices
 }
 
 export class ServerInspection implements InspectedServer {
@@ -84,6 +89,26 @@ export class ServerInspection implements InspectedServer {
     this.#sources = sources
   }
 
+  /** The root group's replica. Like the next three members, it is for Quorate's other packages, and may change in any release. */
+  get replica(): ServerReplica {
+    return this.#sources.driver.replica
+  }
+
+  /** The users, grants and failed logins that this server knows. */
+  get access(): Readonly<AccessState> {
+    return this.replica.inspection.access
+  }
+
+  /** 0 on a standalone server. */
+  get serverId(): number {
+    return this.#sources.serverId
+  }
+
+  /** The active configuration; undefined on a standalone server. */
+  get membership(): Membership | undefined {
+    return this.#sources.memberships?.committed
+  }
+
   get mode(): ServerMode {
     const { member, isDiskless } = this.#sources
     return member?.mode ?? (isDiskless ? 'read-only' : 'standalone')
@@ -99,7 +124,7 @@ export class ServerInspection implements InspectedServer {
   }
 
   get backups(): BackupStatus | undefined {
-    return this.#sources.backups?.status
+    return this.#sources.services.backupStatus?.()
   }
 
   get admitsClients(): boolean {

@@ -4,11 +4,11 @@ import type { LiveConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { GroupId, LinkKind } from '@quorate/partition'
 import type { AuditEvent, EnsembleParts } from '@quorate/replica'
+import type { GroupTiming } from '../core/tracer.ts'
 import type { ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
 import type { Digest } from '../monitoring/digest-samples.ts'
 import type { GroupFigures } from '../monitoring/group-figures.ts'
-import type { TxnTiming } from '../tracing/trace-spans.ts'
 
 export interface GroupSetup {
   readonly group: GroupId
@@ -58,7 +58,7 @@ export type FromGroup =
 export type GroupReport =
   | { readonly type: 'log'; readonly line: LogLine<LogCode> }
   | { readonly type: 'audit'; readonly events: readonly AuditEvent[] }
-  | { readonly type: 'timing'; readonly timing: TxnTiming }
+  | { readonly type: 'timing'; readonly timing: GroupTiming }
   | { readonly type: 'loaded' }
   /** Every half tick. The digests are those since the last such report. */
   | {

@@ -1,5 +1,4 @@
 /** Runs one replica of a data group with the same driver and files as the root group's. Its owner provides all links. */
-import { isMainThread } from 'node:worker_threads'
 import { assignLive, type LiveConfig } from '@quorate/config/internal'
 import type {
   Dialling,
@@ -10,6 +9,7 @@ import type {
 } from '@quorate/consensus'
 import { GroupReplica, type LinkKind, UnitPatterns } from '@quorate/partition'
 import type { EnsembleParts, ServerDriver, ServerReplicaParts } from '@quorate/replica'
+import type { TxnTracer } from '../core/tracer.ts'
 import { isDiskFull } from '../disk/disk-full.ts'
 import { TermRecord } from '../ensemble/term-record.ts'
 import { monotonicMs, Ticker } from '../event-loop/timers.ts'
@@ -21,6 +21,8 @@ import type { LogSink } from '../logging/server-log.ts'
 import { ServerReports } from '../logging/server-reports.ts'
 import type { Machine } from '../machine.ts'
 import type { FileMembershipStore } from '../membership-store/file-membership-store.ts'
+import { memoryBudgetOf } from '../memory/memory-budget.ts'
+import { SharedPressure } from '../memory/shared-pressure.ts'
 import { DigestSamples, ObservedHistory } from '../monitoring/digest-samples.ts'
 import { groupFiguresOf } from '../monitoring/group-figures.ts'
 import { ServerMeters } from '../monitoring/server-meters.ts'
@@ -30,10 +32,8 @@ import { claimEngine } from '../storage/engine-check.ts'
 import { writeLayoutId } from '../storage/group-directories.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { ReplicaFiles } from '../storage/replica-files.ts'
-import type { TxnTimer } from '../tracing/txn-timer.ts'
 import { openMemberships, writeFirstMembership } from './group-memberships.ts'
 import type { GroupReport, GroupSetup } from './group-messages.ts'
-import { MemoryMonitor } from '../memory/memory-monitor.ts'
 
 export interface GroupOwner {
   readonly machine: Machine
@@ -42,13 +42,33 @@ export interface GroupOwner {
   dial(kind: LinkKind, serverId: number, listener: DialListener): Dialling
 }
 
+/** What the features of a data group are built from. */
+export interface GroupParts {
+  readonly setup: GroupSetup
+  readonly log: LogSink<LogCode>
+  readonly pressure: SharedPressure
+  readonly report: (report: GroupReport) => void
+}
+
+/** The steps are those of a server's `Feature`. */
+export interface GroupFeatures {
+  /** Undefined unless tracing is on. */
+  readonly tracer: TxnTracer | undefined
+  opening(): void
+  ticked(): void
+  stop(): void
+}
+
+export type OpenGroupFeatures = (parts: GroupParts) => Promise<GroupFeatures>
+
 export class GroupServer {
   readonly #setup: GroupSetup
   readonly #owner: GroupOwner
   readonly #meters = new ServerMeters(monotonicMs())
   readonly #digests = new DigestSamples()
   readonly #log: LogSink<LogCode>
-  readonly #memory: MemoryMonitor
+  readonly #pressure: SharedPressure
+  readonly #features: GroupFeatures
   readonly #reports: ServerReports
   readonly #files: ReplicaFiles
   /** Undefined on a standalone server. */
@@ -61,7 +81,11 @@ export class GroupServer {
   #isStopping = false
 
   /** Resolves with undefined if it fails. Every outcome is reported to the owner, and the last report is `stopped`. */
-  static async open(setup: GroupSetup, owner: GroupOwner): Promise<GroupServer | undefined> {
+  static async open(
+    setup: GroupSetup,
+    owner: GroupOwner,
+    openFeatures: OpenGroupFeatures,
+  ): Promise<GroupServer | undefined> {
     const { config, ensemble, firstMembership } = setup
     try {
       const disk = owner.machine.openDisk({ chooseSyncMode: () => 'threaded' })
@@ -70,7 +94,8 @@ export class GroupServer {
         await writeFirstMembership(disk, config.dataDir, firstMembership)
       }
       await claimEngine(disk, { ...config, ensemble })
-      return new GroupServer(setup, owner, await timerOf(setup, owner))
+      const parts = partsOf(setup, owner)
+      return new GroupServer(parts, owner, await openFeatures(parts))
     } catch (error) {
       owner.report(failureOf(error instanceof ServerError ? error : recoveryFailed(error)))
       owner.report({ type: 'stopped' })
@@ -78,18 +103,16 @@ export class GroupServer {
     }
   }
 
-  private constructor(setup: GroupSetup, owner: GroupOwner, timer: TxnTimer | undefined) {
+  private constructor(parts: GroupParts, owner: GroupOwner, features: GroupFeatures) {
+    const { setup, log } = parts
     const { config, ensemble } = setup
     const meters = this.#meters
+    const reports = new ServerReports({ log, meters, config })
     this.#setup = setup
     this.#owner = owner
-    const log = new RateLimitedLog(
-      { write: (line) => owner.report({ type: 'log', line }) },
-      monotonicMs,
-    )
-    const reports = new ServerReports({ log, meters, config })
     this.#log = log
-    this.#memory = new MemoryMonitor({ config, log, slots: setup.memorySlots })
+    this.#pressure = parts.pressure
+    this.#features = features
     this.#reports = reports
     this.#files = new ReplicaFiles({
       config,
@@ -111,7 +134,7 @@ export class GroupServer {
       })
     const replica = (): ReplicaDriver['replica'] => this.#driver.replica
     this.#terms = ensemble && new TermRecord({ serverId: ensemble.engine.serverId, log, replica })
-    this.#driver = this.#newDriver(timer)
+    this.#driver = this.#newDriver(features.tracer)
   }
 
   /** Runs an event of the replica, unless the replica has stopped. */
@@ -129,7 +152,7 @@ export class GroupServer {
     this.#files.reloaded(this.#setup.config, this.#driver.replica)
   }
 
-  #newDriver(timer: TxnTimer | undefined): ReplicaDriver {
+  #newDriver(timer: TxnTracer | undefined): ReplicaDriver {
     const { group, patterns, config } = this.#setup
     const terms = this.#terms
     const write: LogSink<LogCode>['write'] = (line) => {
@@ -161,7 +184,7 @@ export class GroupServer {
       options: {
         ...replicaOptionsOf(config),
         ...(ensemble && { serverId: ensemble.engine.serverId }),
-        memory: this.#memory.pressure,
+        memory: this.#pressure,
         audit: isAudited ? (events) => this.#owner.report({ type: 'audit', events }) : undefined,
       },
       storage: this.#files.storage,
@@ -184,8 +207,7 @@ export class GroupServer {
     const { config } = this.#setup
     const { replica } = this.#driver
     const startedAtMs = performance.now()
-    // The server's own monitor watches the main thread's heap.
-    if (!isMainThread) this.#memory.start()
+    this.#features.opening()
     replica.start(() => {
       if (this.#isStopping) return
       this.#isRecovered = true
@@ -195,7 +217,7 @@ export class GroupServer {
       this.#ticker = new Ticker({
         intervalMs: tickerIntervalMs(config),
         ticked: () => {
-          this.#memory.updateBudget()
+          this.#features.ticked()
           this.#driver.ticked()
           this.enter(() => this.#reportFigures())
         },
@@ -227,7 +249,7 @@ export class GroupServer {
     if (this.#isStopping) return
     this.#isStopping = true
     this.#ticker?.stop()
-    this.#memory.stop()
+    this.#features.stop()
     this.#driver.enter(() => this.#group.closeChannels())
     await this.#driver.stop()
     this.#files.snapshots.stop()
@@ -238,11 +260,11 @@ export class GroupServer {
   }
 }
 
-async function timerOf(setup: GroupSetup, owner: GroupOwner): Promise<TxnTimer | undefined> {
-  const { config, traceRatio: ratio } = setup
-  if (ratio === undefined) return undefined
-  const { TxnTimer: Timer } = await import('../tracing/txn-timer.ts')
-  return new Timer({ config, ratio, timed: (timing) => owner.report({ type: 'timing', timing }) })
+function partsOf(setup: GroupSetup, owner: GroupOwner): GroupParts {
+  const report = (it: GroupReport): void => owner.report(it)
+  const log = new RateLimitedLog({ write: (line) => report({ type: 'log', line }) }, monotonicMs)
+  const pressure = new SharedPressure(memoryBudgetOf(setup.config), setup.memorySlots)
+  return { setup, log, pressure, report }
 }
 
 function failureOf(error: ServerError): GroupReport {

@@ -4,6 +4,7 @@ import type { Dialling, DialListener } from '@quorate/consensus'
 import type { LinkKind } from '@quorate/partition'
 import { onProgress, progressed } from '../event-loop/progress.ts'
 import { holdTimers, releaseTimers } from '../event-loop/timers.ts'
+import { openGroupFeatures } from '../features/group-features.ts'
 import { type Machine, thisMachine } from '../machine.ts'
 import type { FromGroup, GroupReport, GroupSetup, ToGroup } from './group-messages.ts'
 import { type GroupOwner, GroupServer } from './group-server.ts'
@@ -23,7 +24,7 @@ class GroupWorker implements GroupOwner {
   }
 
   async run(setup: GroupSetup): Promise<void> {
-    const server = await GroupServer.open(setup, this)
+    const server = await GroupServer.open(setup, this, openGroupFeatures)
     if (server === undefined) return
     this.#server = server
     this.#pipe = new ThreadPipe({

@@ -8,7 +8,8 @@ import { ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
 import type { Machine } from '../machine.ts'
 import type { HostedFigures } from '../monitoring/group-figures.ts'
-import type { ServerTracer } from '../tracing/server-tracer.ts'
+import type { Tracer } from '../core/tracer.ts'
+import type { OpenGroupFeatures } from './group-server.ts'
 import type { GroupFailure, GroupReport } from './group-messages.ts'
 
 export interface GroupHost {
@@ -16,7 +17,9 @@ export interface GroupHost {
   readonly serverId: number
   readonly log: LogSink<LogCode>
   readonly audit: AuditSink | undefined
-  readonly tracer?: ServerTracer | undefined
+  readonly tracer?: Tracer | undefined
+  /** For a group on the main thread. A group's own thread loads them by itself. */
+  readonly openFeatures: OpenGroupFeatures
   readonly figures: HostedFigures
   /** Runs an event of the root group's driver. */
   readonly enter: (event: () => void) => void

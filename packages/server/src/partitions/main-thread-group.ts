@@ -96,7 +96,7 @@ export class MainThreadGroup extends HostedGroup implements LocalReplica, GroupO
   }
 
   async #open(setup: GroupSetup): Promise<void> {
-    this.#server = await GroupServer.open(setup, this)
+    this.#server = await GroupServer.open(setup, this, this.#host.openFeatures)
     this.#server?.start()
   }
 

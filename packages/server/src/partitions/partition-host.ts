@@ -28,7 +28,7 @@ import type { WordAnswer } from '../four-letter-words/answer.ts'
 
 export interface PartitionHostOptions extends Pick<
   GroupThreadsOptions,
-  'config' | 'machine' | 'log' | 'failed' | 'tracer'
+  'config' | 'machine' | 'log' | 'failed' | 'tracer' | 'openFeatures'
 > {
   readonly settings: PartitionConfig
   /** See `SharedPressure.slots`. */

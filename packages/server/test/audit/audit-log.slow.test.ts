@@ -63,9 +63,9 @@ const grant = (scheme: string, id: string | null): Acl => ({
 
 it('sums up failed logins from many addresses', limits, async () => {
   const server = await startServer({ config: configOf('flood'), log: new LineLog() })
-  const { diagnosis, audit } = server.operations!
+  const { inspection, audit } = server.operations!
   for (let i = 0; i < 1_000; i++)
-    diagnosis.replica.inspection.access.loginFailed({ scheme: 'sasl', ip: `fd00::${i}` }, audit)
+    inspection.access.loginFailed({ scheme: 'sasl', ip: `fd00::${i}` }, audit)
   await server.stop()
   const logins = entries('flood').filter((entry) => entry.includes('operation=login'))
   assert.deepEqual(logins.slice(100), ['operation=login | result=failure | count=900'])

@@ -18,7 +18,7 @@ import {
 const healthOf = (ensemble: InProcessEnsemble, id: number) =>
   ensemble.server(id).operations!.inspection.health
 const replicaOf = (ensemble: InProcessEnsemble, id: number) =>
-  ensemble.server(id).operations!.diagnosis.replica
+  ensemble.server(id).operations!.inspection.replica
 
 /** Changes a logged value and its record's checksum, so that only the digest shows it. */
 function falsifyLog(dataDir: string, value: string): void {

@@ -110,7 +110,7 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
 
     await refuse(secretFile('another secret of some length'), 'JOIN_UNAUTHORIZED', /joinSecretFile/)
     await servers.logs[0].until('JOIN_CALLER_REFUSED')
-    assert.equal(founder.operations!.diagnosis.replica.inspection.access.failedLoginCount, 1)
+    assert.equal(founder.operations!.inspection.access.failedLoginCount, 1)
     assert.equal(existsSync(join(servers.dataDir(1), 'identity.json')), false)
     const pasted = secretFile('the secret of the test cluster\u00a0\n')
     await refuse(pasted, 'JOIN_UNAUTHORIZED', /secret in \S+other contains a no-break space/)

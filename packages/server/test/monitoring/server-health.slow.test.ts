@@ -101,7 +101,7 @@ test(
     await until(() => placement.groups.some(({ hosts }) => hosts.length === 1 && hosts[0] !== 1))
     const [lostId] = placement.groups.find(({ hosts }) => hosts[0] !== 1)!.hosts
     const slot = cluster.servers.findIndex(
-      (server) => server.operations!.diagnosis.serverId === lostId,
+      (server) => server.operations!.inspection.serverId === lostId,
     )
     await cluster.servers[slot].halt()
     await until(() => cluster.tolerance === -1)

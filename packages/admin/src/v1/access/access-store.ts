@@ -123,7 +123,7 @@ export class AccessStore {
     const review = await awaitReview(operations, ending)
     const named = ending === undefined ? [] : sessionsToEnd(ending, survey, review.sessionIds)
     // Until its next tick, a member also names sessions that have ended.
-    const ids = named.filter((id) => operations.diagnosis.replica.tree.timeoutMsBySession.has(id))
+    const ids = named.filter((id) => operations.inspection.replica.tree.timeoutMsBySession.has(id))
     const leftCount = await endSessions(operations, ids, this.#context.config.tickTimeMs)
     const result = resultOf({ ...edit, message }, [
       warning,

@@ -14,7 +14,7 @@ export async function ensembleRefusals(
     ids.map((id) => askMember(operations, id, { type: 'refusals' })),
   )
   const reports = answers.filter((it) => typeof it !== 'string')
-  const revoked = new Set(operations.diagnosis.replica.inspection.access.policy.rules.revocations)
+  const revoked = new Set(operations.inspection.access.policy.rules.revocations)
   const all = reports.flatMap((it) => it.refusals).filter(({ subject }) => !revoked.has(subject))
   const groups = Map.groupBy(all, ({ subject, path, need }) => `${need}${path}\0${subject}`)
   const refusals = Array.from(groups.values(), (same): Refusal => ({

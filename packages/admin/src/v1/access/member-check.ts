@@ -19,7 +19,7 @@ export async function requireEnforcingMembers(
   context: Pick<AdminContext, 'requireOperations'>,
 ): Promise<void> {
   const operations = context.requireOperations()
-  const members = operations.diagnosis.membership?.memberById.values() ?? []
+  const members = operations.inspection.membership?.memberById.values() ?? []
   const asked = Array.from(members, async ({ id, quorumAddresses }) => {
     const answer = await askMember(operations, id, { type: 'can-enforce' })
     if (typeof answer !== 'string') return ''

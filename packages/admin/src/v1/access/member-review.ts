@@ -22,7 +22,7 @@ const warningByState = {
 
 /** Never rejects. */
 export async function awaitReview(operations: ServerOperations, subject?: string): Promise<Review> {
-  const { zxid, rules } = operations.diagnosis.replica.inspection.access.policy
+  const { zxid, rules } = operations.inspection.access.policy
   const question = {
     type: 'access-review',
     subjectHash: subject && subjectHashOf(subject),

@@ -34,7 +34,7 @@ export async function surveyMembers(
   patch: RulesPatch,
   waitMs = 20_000,
 ): Promise<Survey> {
-  const { replica } = operations.diagnosis
+  const { replica } = operations.inspection
   const liveIds = [...replica.tree.timeoutMsBySession.keys()]
   const byId = new Map<string, Survey['sessions'][number]>()
   const recordingSinceMsById = new Map<number, number | undefined>()

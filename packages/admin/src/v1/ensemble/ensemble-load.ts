@@ -28,7 +28,7 @@ export class EnsembleLoad {
     const own = operations.loadHistory.since().filter((it) => it.time <= completeUntil)
     const latest = own.at(-1)
     const memberOf = (id: number): MemberLoad => {
-      if (id === operations.diagnosis.serverId) return { id, load: latest ?? null, problem: null }
+      if (id === operations.inspection.serverId) return { id, load: latest ?? null, problem: null }
       const { samples = [], problem = 'silent' } = this.#poll.resultOf(id) ?? {}
       const load = problem === null ? latest && sampleFor(samples, own, own.length - 1) : undefined
       return { id, load: load ?? null, problem }

@@ -18,7 +18,7 @@ export function ensembleView(
   probes: MemberProbes,
 ): Ensemble {
   const { diagnosis, inspection } = operations
-  const { serverId, membership, replica } = diagnosis
+  const { serverId, membership, replica } = inspection
   const { leadership } = diagnosis.events
   const { health } = inspection
   const known = diagnosis.knownRoles()

@@ -32,7 +32,7 @@ export class MemberPoll<Result> {
 
   /** Asks the members whose result is old, and waits for them. */
   async refresh(operations: ServerOperations): Promise<void> {
-    const { membership, serverId } = operations.diagnosis
+    const { membership, serverId } = operations.inspection
     const members = membership?.memberById ?? new Map<number, Member>()
     for (const id of this.#pollingById.keys()) if (!members.has(id)) this.#pollingById.delete(id)
     const pending = [...members.values()]
@@ -86,7 +86,7 @@ export function isUnreachable({ diagnosis }: ServerOperations, serverId: number)
 }
 
 /** The IDs of all members in ascending order, with that of this server. */
-export function memberIdsOf({ diagnosis: { serverId, membership } }: ServerOperations): number[] {
+export function memberIdsOf({ inspection: { serverId, membership } }: ServerOperations): number[] {
   return [...new Set([serverId, ...(membership?.memberById.keys() ?? [])])].toSorted(
     (a, b) => a - b,
   )

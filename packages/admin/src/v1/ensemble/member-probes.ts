@@ -44,7 +44,7 @@ export class MemberProbes {
   readonly #poll = new MemberPoll<ProbeResult>(async (member, operations) => {
     const result = await this.#probe(member, operations)
     if (result.role !== 'unknown') operations.diagnosis.memberProbed(member.id, result.role)
-    return { ...result, ownZxid: operations.diagnosis.replica.lastZxid }
+    return { ...result, ownZxid: operations.inspection.replica.lastZxid }
   })
   #tls: { readonly atMs: number; readonly options: Promise<ConnectionOptions> } | undefined
 

@@ -36,8 +36,8 @@ const schema = {
 
 export function registerReload(app: AdminApp, context: AdminContext): void {
   app.post('/v1/reload', { config: { access: 'administrator' }, schema }, async (request) => {
-    const { diagnosis, members, audit } = context.requireOperations()
-    const { serverId, membership } = diagnosis
+    const { inspection, members, audit } = context.requireOperations()
+    const { serverId, membership } = inspection
     const { address: ip, identities } = authenticate(request)
     const users = auditUsersOf(identities)
     logRequest(context, request, 'reload the configuration')

@@ -65,10 +65,10 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
     description: string,
     make: (maintenance: Maintenance) => Result | Promise<Result>,
   ): Promise<Result> {
-    const { maintenance, diagnosis } = context.requireOperations()
-    const { serverId = diagnosis.serverId } = request.query as z.infer<typeof querystring>
-    if (serverId !== diagnosis.serverId) {
-      const message = `This is server ${diagnosis.serverId}, not ${serverId}. Use that server's own address.`
+    const { maintenance, inspection } = context.requireOperations()
+    const { serverId = inspection.serverId } = request.query as z.infer<typeof querystring>
+    if (serverId !== inspection.serverId) {
+      const message = `This is server ${inspection.serverId}, not ${serverId}. Use that server's own address.`
       throw new HttpError(421, 'INVALID_REQUEST', message)
     }
     logRequest(context, request, description)
@@ -81,8 +81,8 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
   }
 
   function status(): Drain {
-    const { diagnosis, maintenance } = context.requireOperations()
-    const { serverId, membership } = diagnosis
+    const { inspection, maintenance } = context.requireOperations()
+    const { serverId, membership } = inspection
     const address = shownAddressOf(membership?.memberById.get(serverId))
     return { serverId, address, ...maintenance.status }
   }

@@ -25,7 +25,7 @@ export async function endSessions(
 ): Promise<number> {
   const deadlineMs = performance.now() + batchesMsMax
   for (let lastCount = Infinity; ;) {
-    const live = ids.filter((id) => operations.diagnosis.replica.tree.timeoutMsBySession.has(id))
+    const live = ids.filter((id) => operations.inspection.replica.tree.timeoutMsBySession.has(id))
     if (live.length === lastCount || performance.now() > deadlineMs) return live.length
     lastCount = live.length
     const batches = Map.groupBy(live, (_, at) => Math.floor(at / batchSize)).values()
@@ -48,11 +48,13 @@ export async function endSession(
   tickTimeMs: number,
   moreIds: readonly SessionId[] = [],
 ): Promise<void> {
-  const { diagnosis } = operations
+  const { diagnosis, inspection } = operations
   const name = `session ${formatSessionId(id)}`
-  const isGlobal = (): boolean => diagnosis.replica.tree.timeoutMsBySession.has(id)
+  const isGlobal = (): boolean => inspection.replica.tree.timeoutMsBySession.has(id)
   const wasGlobal = isGlobal()
-  const leaderId = diagnosis.membership ? diagnosis.events.leadership?.leaderId : diagnosis.serverId
+  const leaderId = inspection.membership
+    ? diagnosis.events.leadership?.leaderId
+    : inspection.serverId
   const noLeader = new HttpError(
     503,
     'NO_LEADER',

@@ -136,11 +136,11 @@ async function sessionDetail(
   id: SessionId,
 ): Promise<SessionDetail> {
   const operations = context.requireOperations()
-  const { diagnosis } = operations
+  const { diagnosis, inspection } = operations
   const { bySessionId, unaskedServerIds } = await connectionsAfter(operations, id && id - 1n, 1)
-  const live = liveSessionView(diagnosis, id, bySessionId.get(id))
+  const live = liveSessionView(operations, id, bySessionId.get(id))
   if (live !== undefined)
-    return { ...live, ...sessionPaths(request, context, diagnosis, id), unaskedServerIds }
+    return { ...live, ...sessionPaths(request, context, inspection.replica, id), unaskedServerIds }
   const ended = diagnosis.sessions.ended().find((it) => it.id === id)
   if (ended !== undefined)
     return { ...endedSessionView(diagnosis, ended), ephemerals: [], watches: [] }
@@ -149,19 +149,18 @@ async function sessionDetail(
 }
 
 async function livePage(operations: ServerOperations, limit: number, after = '0'): Promise<Page> {
-  const { diagnosis } = operations
   const cursor = BigInt(after)
   // One more shows whether there is a next page.
   const connections = await connectionsAfter(operations, cursor, limit + 1)
   const { bySessionId, otherLocalCount, unaskedServerIds } = connections
   const otherLocalIds = [...bySessionId]
-    .filter(([, it]) => it.isLocal && it.serverId !== diagnosis.serverId)
+    .filter(([, it]) => it.isLocal && it.serverId !== operations.inspection.serverId)
     .map(([id]) => id)
-  const ids = liveSessionIds(diagnosis, otherLocalIds)
+  const ids = liveSessionIds(operations, otherLocalIds)
   const start = ids.findIndex((id) => id > cursor)
   const rest = ids.subarray(start === -1 ? ids.length : start)
   const sessions = [...rest.subarray(0, limit)].flatMap(
-    (id) => liveSessionView(diagnosis, id as SessionId, bySessionId.get(id as SessionId)) ?? [],
+    (id) => liveSessionView(operations, id as SessionId, bySessionId.get(id as SessionId)) ?? [],
   )
   const next = rest.length > limit ? formatSessionId(rest[limit - 1] as SessionId) : null
   const total = ids.length - otherLocalIds.length + otherLocalCount

@@ -31,7 +31,7 @@ export async function connectionsAfter(
       ? 'unreachable'
       : await askMember(operations, serverId, question)
     if (typeof answer === 'string') return void unaskedServerIds.push(serverId)
-    if (serverId !== operations.diagnosis.serverId) otherLocalCount += answer.localCount
+    if (serverId !== operations.inspection.serverId) otherLocalCount += answer.localCount
     for (const session of answer.sessions) {
       const id = BigInt(session.id) as SessionId
       // The connection that a session has left can stay open for a while.

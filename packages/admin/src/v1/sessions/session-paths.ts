@@ -1,6 +1,6 @@
 /** Lists the ephemeral nodes and watches of a session, as far as the user may see them. */
 import { Perms, type SessionId } from '@quorate/protocol'
-import type { ServerDiagnosis } from '@quorate/server'
+import type { ServerReplica } from '@quorate/replica'
 import { absent, isAllowed, rootNode, type Tree } from '@quorate/tree'
 import type { FastifyRequest } from 'fastify'
 import { mayUseWord, requireUser } from '../../access/access.ts'
@@ -14,7 +14,7 @@ const pathBytesMax = 1_048_576
 export function sessionPaths(
   request: FastifyRequest,
   { config }: AdminContext,
-  { replica }: ServerDiagnosis,
+  replica: ServerReplica,
   id: SessionId,
 ): Pick<SessionDetail, 'ephemerals' | 'watches'> {
   const { tree } = replica

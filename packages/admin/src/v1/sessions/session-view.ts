@@ -1,6 +1,11 @@
 /** Live and ended sessions, in the form of the API. */
 import { formatSessionId, type SessionId } from '@quorate/protocol'
-import { type EndedSession, lastContactOf, type ServerDiagnosis } from '@quorate/server'
+import {
+  type EndedSession,
+  lastContactOf,
+  type ServerDiagnosis,
+  type ServerOperations,
+} from '@quorate/server'
 import type { Session } from '../contract/sessions.ts'
 import { electionView, stallView } from '../timeline/timeline-view.ts'
 import { wallTimeOf } from '../timeline/wall-time.ts'
@@ -11,7 +16,7 @@ const eventsMax = 16
 
 /** The global sessions, this server's local ones and those in `connected`, in ascending order. */
 export function liveSessionIds(
-  { replica, sessions }: ServerDiagnosis,
+  { inspection: { replica }, diagnosis: { sessions } }: ServerOperations,
   connected: Iterable<SessionId> = [],
 ): BigUint64Array {
   const global = replica.tree.timeoutMsBySession
@@ -26,11 +31,11 @@ export function liveSessionIds(
 
 /** Undefined if the session is not live. @param open its connection to any member */
 export function liveSessionView(
-  diagnosis: ServerDiagnosis,
+  { diagnosis, inspection }: ServerOperations,
   id: SessionId,
   open: Connection | undefined,
 ): Session | undefined {
-  const { tree } = diagnosis.replica
+  const { tree } = inspection.replica
   // The session may have ended since its member answered.
   if (open?.isLocal === false && tree.endOf(id) !== undefined) return undefined
   const last = open

@@ -23,8 +23,8 @@ export class LargeDeletes {
   }
 
   async refresh(): Promise<unknown> {
-    const { partitions, diagnosis } = this.#context.requireOperations()
-    const journal = diagnosis.replica.changeJournal
+    const { partitions, inspection } = this.#context.requireOperations()
+    const journal = inspection.replica.changeJournal
     this.#runsByGroup.set(0, journal?.deleteRuns() ?? [])
     if (!partitions || !journal || performance.now() - this.#askedAtMs < intervalMs)
       return this.#asking
@@ -52,7 +52,7 @@ export class LargeDeletes {
 
   shownTo(user: Credentials): LargeDelete[] {
     const { skipAcl, clientSasl } = this.#context.config
-    const { tree, inspection } = this.#context.requireOperations().diagnosis.replica
+    const { tree, inspection } = this.#context.requireOperations().inspection.replica
     const allows = (acls: DeleteRun['acls'], perms: number): boolean =>
       user.isAdministrator ||
       skipAcl ||

@@ -33,7 +33,7 @@ export class TrafficPoll {
 
   async read(operations: ServerOperations): Promise<Reports> {
     await this.#poll.refresh(operations)
-    const ownId = operations.diagnosis.serverId
+    const ownId = operations.inspection.serverId
     const own = await askMember(operations, ownId, question)
     const unaskedServerIds: number[] = []
     const reports = memberIdsOf(operations).flatMap((serverId) => {

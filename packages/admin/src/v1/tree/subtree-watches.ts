@@ -30,7 +30,7 @@ export async function subtreeWatches(
   const count = async (serverId: number): Promise<unknown> => {
     for (let next = { after: '0', skip: 0 }; !signal.aborted && performance.now() < endsAtMs;) {
       const answer =
-        (isTooLong && serverId !== operations.diagnosis.serverId) ||
+        (isTooLong && serverId !== operations.inspection.serverId) ||
         isUnreachable(operations, serverId)
           ? 'unreachable'
           : await askMember(operations, serverId, { type: 'watch-counts', path, depth, ...next })

@@ -9,7 +9,7 @@ import {
   replyHeaderLength,
   Xid,
 } from '@quorate/protocol'
-import { agentClient } from '../../../src/autopilot/host-agent.ts'
+import { agentClient } from '../../../src/core/agent-client.ts'
 import { startEnsemble } from '../../../../../harness/in-process-ensemble.ts'
 import { startStandalone, untilClosed } from '../../server-fixture.ts'
 import { newSession, RawClient } from '../../../../../harness/raw-client.ts'

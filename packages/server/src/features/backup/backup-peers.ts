@@ -1,0 +1,118 @@
+/** How the members that have a backup directory learn each other's state, and agree on the one that takes the backups. */
+import type { GroupZxids } from '@quorate/log/internal'
+import type { Ensemble } from '../../ensemble/ensemble.ts'
+import type { NoAnswer } from '../../ensemble/peer-questions.ts'
+import { carefulAnswerMs } from '../../ensemble/peer-questions.ts'
+import type { HistoryRecord } from './backup-record.ts'
+
+export interface MemberReport {
+  readonly serverId: number
+  /** Whether it has a leader and a working disk. */
+  readonly isReady: boolean
+  /** Whether it takes the backups. */
+  readonly isActive: boolean
+  /** Whether it is active, but has neither stored nor continued a backup since it took over. */
+  readonly isStarting?: boolean
+  /** Whether it is taking one now. */
+  readonly isRunning: boolean
+  /** Its last failure, unless it has succeeded since. */
+  readonly failure?: { readonly atMs: number; readonly message: string } | undefined
+  /** Whether another member has since done what failed here. The failure then only ranks this member. */
+  readonly isFailureOutdated?: boolean
+  /** Why old backups could not be removed. Unlike a failure, it does not make another member take over. */
+  readonly pruneProblem?: string | undefined
+  readonly record?: HistoryRecord | undefined
+  /** See `BackupLineage`. */
+  readonly proven?: GroupZxids | undefined
+  /** See `BackupVolume`. */
+  readonly lostDirectory?: string | undefined
+}
+
+/** A member that has not failed comes first, and otherwise the one that failed longest ago. Then the active one, and then the lowest ID. */
+export function isPreferred(a: MemberReport, b: MemberReport): boolean {
+  const order =
+    (a.failure?.atMs ?? 0) - (b.failure?.atMs ?? 0) ||
+    Number(b.isActive) - Number(a.isActive) ||
+    a.serverId - b.serverId
+  return order < 0
+}
+
+interface Pause {
+  readonly durationMs: number
+  /** On the monotonic clock. */
+  readonly untilMs: number
+}
+
+/** For a member that is known to answer. */
+const noPause: Pause = { durationMs: 0, untilMs: 0 }
+/** An earlier release may log an error for each question, but a broken connection looks the same. So the pause doubles up to this. */
+const pauseMsMax = 3_600_000
+const backupMsMax = 6 * 3_600_000
+
+export class BackupPeers {
+  /** The ready members' answers to the last survey. */
+  reports: readonly MemberReport[] = []
+  /** The surveys in a row in which a member that may be running gave no answer, or knew a history but was not ready. */
+  incompleteSurveyCount = 0
+  readonly #ensemble: Ensemble | undefined
+  readonly #apacheLeaderId: () => number | undefined
+  readonly #pauseById = new Map<number, Pause>()
+
+  constructor(ensemble: Ensemble | undefined, apacheLeaderId: () => number | undefined) {
+    this.#ensemble = ensemble
+    this.#apacheLeaderId = apacheLeaderId
+  }
+
+  get active(): MemberReport | undefined {
+    return this.reports.find(({ isActive }) => isActive)
+  }
+
+  /** @param asksAll if false, only the active member is asked, once it has succeeded and for as long as it stays active */
+  async survey(asksAll: boolean): Promise<readonly MemberReport[]> {
+    if (this.#ensemble === undefined) return []
+    const { memberships, config } = this.#ensemble
+    const known = asksAll ? undefined : this.active
+    const report = known && (await this.#ask(known.serverId))
+    if (typeof report === 'object' && report.isActive && !report.isStarting)
+      return (this.reports = [report])
+    const ids = [...memberships.committed.memberById.keys()].filter((id) => id !== config.serverId)
+    const answers = await Promise.all(ids.map((id) => this.#ask(id)))
+    const reports = answers.filter((each) => typeof each === 'object')
+    const isComplete =
+      !answers.includes('silent') &&
+      !answers.includes('unsupported') &&
+      reports.every(({ isReady, record }) => isReady || record === undefined)
+    this.incompleteSurveyCount = isComplete ? 0 : this.incompleteSurveyCount + 1
+    return (this.reports = reports.filter(({ isReady }) => isReady))
+  }
+
+  /** A member that asks also answers, for example after its upgrade. */
+  askedBy(serverId: number): void {
+    if (this.#ensemble!.memberships.committed.memberById.has(serverId))
+      this.#pauseById.set(serverId, noPause)
+  }
+
+  /** Has that member take a backup now. */
+  async requestBackup(serverId: number): Promise<void> {
+    const answer = await this.#ensemble!.questions.ask(serverId, { type: 'backup' }, backupMsMax)
+    if (typeof answer === 'string')
+      throw new Error(`Server ${serverId}, which takes the backups, did not answer`)
+    if ('problem' in answer) throw new Error(`Server ${serverId}: ${String(answer.problem)}`)
+  }
+
+  async #ask(serverId: number): Promise<MemberReport | NoAnswer> {
+    const pause = this.#pauseById.get(serverId)
+    // It would log an error. The quorum ports of the other Apache ZooKeeper members are closed.
+    if (pause !== noPause && serverId === this.#apacheLeaderId()) return 'unreachable'
+    if (performance.now() < (pause?.untilMs ?? 0)) return 'unsupported'
+    const { questions, config } = this.#ensemble!
+    const question = { type: 'backups', from: config.serverId }
+    const answer = await questions.ask(serverId, question, carefulAnswerMs)
+    if (typeof answer === 'object') this.#pauseById.set(serverId, noPause)
+    else if (answer === 'unsupported') {
+      const durationMs = Math.min(2 * (pause?.durationMs ?? 0) + 100, pauseMsMax)
+      this.#pauseById.set(serverId, { durationMs, untilMs: performance.now() + durationMs })
+    }
+    return answer as MemberReport | NoAnswer
+  }
+}

@@ -1,0 +1,36 @@
+/** Scheduled backups. A reload can turn them on, and the schedule's code is loaded only then. */
+import type { FeatureWith } from '../../core/feature.ts'
+import type { ServerCore } from '../../core/server-core.ts'
+import type { MemoryView } from '../memory/feature.ts'
+import { BackupSwitch, loadBackups } from './backup-switch.ts'
+import type { ScheduledBackups } from './scheduled-backups.ts'
+
+export { loadBackups }
+
+export interface BackupView {
+  /** Undefined while backups are off. */
+  readonly schedule: ScheduledBackups | undefined
+  /** Archives the log now, for at most a second. Undefined if there is nothing to wait for. */
+  flush(): Promise<void> | undefined
+}
+
+export async function backupFeature(
+  core: ServerCore,
+  memory: MemoryView,
+): Promise<FeatureWith<BackupView>> {
+  const { config, ensemble, driver, partitions, snapshots, health, unlimitedLog: log } = core
+  if (config.backup !== undefined) await loadBackups()
+  const parts = { ensemble, driver, partitions, snapshots, health, log, memory }
+  const backups = new BackupSwitch(config, parts)
+  return {
+    view: backups,
+    start: () => backups.schedule?.start(),
+    reloaded: () => backups.reloaded(),
+    stop: () => backups.stop(),
+    questions: {
+      backups: ({ from }) => backups.schedule?.reportTo(Number(from)),
+      backup: () => backups.schedule?.takeForPeer(),
+    },
+    services: { backupStatus: () => backups.status },
+  }
+}
