@@ -82,7 +82,7 @@ const security = [
   source('server', 'secrets'),
 ]
 const monitoring = [
-  source('replica', 'monitoring'),
+  source('replica', 'composition/term-metrics.ts front/front-stats.ts monitoring'),
   source('server', 'four-letter-words monitoring'),
 ]
 const client = [source('client')]

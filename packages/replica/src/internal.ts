@@ -93,3 +93,14 @@ export * from './directory/make-room.ts'
 export * from './directory/space-ledger.ts'
 export * from './directory/space-plan.ts'
 export { reportDelayMsMax } from './directory/volume-watch.ts'
+export * from './monitoring/metric-set.ts'
+export { replicaCounts } from './monitoring/replica-stats.ts'
+export { accessMetrics } from './access/access-metrics.ts'
+export { journalMetrics } from './change-journal/journal-metrics.ts'
+export { termMetrics } from './composition/term-metrics.ts'
+export { frontMetrics } from './front/front-stats.ts'
+export {
+  storeDiskBytes,
+  storeMetrics,
+  storeWriteStalls,
+} from './persistence/stored/store-metrics.ts'

@@ -1,6 +1,7 @@
 /** Prometheus's text format, version 0.0.4. */
 import type { HistogramView } from '@quorate/replica'
-import type { Labels, Measured, Metric, Totals } from './metric.ts'
+import type { Labels, Samples, Totals } from '@quorate/replica/internal'
+import type { Metric } from './metric.ts'
 import type { Reading } from './reading.ts'
 
 export const expositionType = 'text/plain; version=0.0.4; charset=utf-8'
@@ -25,7 +26,7 @@ function samplesOf(metric: Metric, reading: Reading): string {
 
 function series<Value>(
   name: string,
-  found: Measured<Value | (readonly [Labels, Measured<Value>])[]>,
+  found: Samples<Value>,
   format: (name: string, labels: Labels, value: Value) => string,
 ): string {
   if (found === undefined) return ''

@@ -1,10 +1,11 @@
 /** What a gateway is built from, and what it counts. */
 import type { GroupService, ReplicaOptions } from '@quorate/replica'
-import type { AccessPolicy, ForgottenList, FrontOptions } from '@quorate/replica/internal'
+import type { AccessPolicy, Counts, ForgottenList, FrontOptions } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import type { StepObserver } from '../control/steps.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import type { GroupAccess } from '../ports/group-access.ts'
+import type { gatewayCounts } from './gateway-counts.ts'
 
 /** The gateway applies the root replica's limits to the client connections. */
 export type GatewayOptions = FrontOptions &
@@ -54,13 +55,4 @@ export interface GatewayParts extends GroupAccess {
 }
 
 /** Totals since the gateway started. */
-export interface GatewayCounters {
-  /** Requests that went to another group than their connection's previous request. */
-  switches: number
-  barriers: number
-  /** Requests that a group refused and the gateway sent again. */
-  retries: number
-  handovers: number
-  /** Multis that crossed a unit boundary. */
-  refusedMultis: number
-}
+export interface GatewayCounters extends Counts<typeof gatewayCounts> {}

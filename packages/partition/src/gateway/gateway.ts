@@ -10,6 +10,7 @@ import {
   changeLimitDefaults,
   FrontEnd,
   FrontStats,
+  zeroCounts,
 } from '@quorate/replica/internal'
 import { WatchTable } from '@quorate/tree'
 import { Reclaimer } from '@quorate/tree/internal'
@@ -17,6 +18,7 @@ import { isInUse } from '../model/owners.ts'
 import type { PlacementChange } from '../ports/placement.ts'
 import { ChangeFeeds } from './changes/change-feeds.ts'
 import { type ConnectionHost, GatewayConnection } from './connection/gateway-connection.ts'
+import { gatewayCounts } from './gateway-counts.ts'
 import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
 import type { SharedResources } from './shared-resources.ts'
 import { GatewayWatches } from './watches/gateway-watches.ts'
@@ -40,7 +42,7 @@ export class Gateway {
     this.#front = new FrontEnd(this.#backend(parts), parts.options, new FrontStats())
     this.#shared = {
       ...parts,
-      counters: { switches: 0, barriers: 0, retries: 0, handovers: 0, refusedMultis: 0 },
+      counters: zeroCounts(gatewayCounts),
       front: this.#front,
       changeFeeds: new ChangeFeeds(parts, {
         ...changeLimitDefaults,

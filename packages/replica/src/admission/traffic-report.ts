@@ -1,5 +1,6 @@
 /** What one server reports about the recent traffic of its clients. It is plain data, which members exchange as JSON. */
 import type { RefusalReport } from '../access/refusals.ts'
+import type { Counts } from '../monitoring/metric-set.ts'
 import type { LimitKind } from './limits.ts'
 
 /** Totals over the report's window. */
@@ -58,19 +59,41 @@ export interface TrafficReport {
   readonly limits: readonly LimitTraffic[]
 }
 
-/** Since the server started. */
-export interface AdmissionCounters {
-  /** For lack of a grant. */
-  denied: number
-  /** Requests that waited for their fair share of the server or the log. */
-  queued: number
-  /** Requests that a rate limit delayed. */
-  delayed: number
-  /** Requests that a count or size limit refused. */
-  refused: number
-  /** Requests that exceeded a limit that only reports. */
-  reported: number
-}
+/** What admission counts, since the server started. */
+export const admissionCounts = {
+  queued: {
+    type: 'counter',
+    name: 'quorate_admission_queued_requests_total',
+    help: 'Requests that waited for their fair share of processing time or log writes.',
+    mntr: false,
+  },
+  delayed: {
+    type: 'counter',
+    name: 'quorate_admission_delayed_requests_total',
+    help: 'Requests that a rate limit delayed.',
+    mntr: false,
+  },
+  refused: {
+    type: 'counter',
+    name: 'quorate_admission_refused_requests_total',
+    help: 'Requests that a count or size limit refused.',
+    mntr: false,
+  },
+  reported: {
+    type: 'counter',
+    name: 'quorate_admission_reported_requests_total',
+    help: 'Requests that exceeded a limit set with `--report-only`.',
+    mntr: false,
+  },
+  denied: {
+    type: 'counter',
+    name: 'quorate_admission_denied_requests_total',
+    help: 'Requests that were refused for lack of a grant.',
+    mntr: false,
+  },
+} as const
+
+export type AdmissionCounters = Counts<typeof admissionCounts>
 
 /** What a server's monitoring reads of its replica or, if it is partitioned, of its gateway. */
 export interface AdmissionView {
@@ -90,10 +113,6 @@ export const noTraffic: TrafficReport = {
 }
 
 export const usageMeasures = ['requests', 'bytes', 'events', 'timeMs'] as const
-
-export function noAdmissions(): AdmissionCounters {
-  return { denied: 0, queued: 0, delayed: 0, refused: 0, reported: 0 }
-}
 
 export function noUsage(): Usage {
   return { requests: 0, bytes: 0, events: 0, timeMs: 0 }

@@ -6,14 +6,16 @@ import type { AccessState } from '../access/access-state.ts'
 import { noRefusals } from '../access/refusals.ts'
 import { type AdmissionView, noTraffic } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
+import { frontMetrics, type FrontStats } from '../front/front-stats.ts'
 import { DiskHistory } from '../persistence/disk-history.ts'
 import { fetchLogPage, type LogCursor, type LogPage } from '../persistence/log-page.ts'
 import { type KeeperFlags, keeperFlags } from '../keeper/keeper-flags.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
+import { mntrNumbers } from '../monitoring/metric-set.ts'
 import type { RequestLatenciesView } from '../monitoring/request-latencies.ts'
-import { LeaderAuthority } from '../roles/leader-authority.ts'
 import type { DisputeState } from '../member/digests/digest-dispute.ts'
 import type { TermHost } from './term-host.ts'
+import { type MeasuredTerms, termMetrics } from './term-metrics.ts'
 
 const logReadCountMax = 32
 
@@ -105,16 +107,9 @@ export class ReplicaInspection {
 
   /** Counters by Apache ZooKeeper's metric names. The throttling counters are reset whenever the server has closed all its connections. */
   counters(): Counters {
-    const { connectedService, stats, deployment, largeNodes } = this.#terms
-    const { waits, refusals } = connectedService?.throttleCounts ?? { waits: 0, refusals: 0 }
-    return {
-      ...stats.counters,
-      ...stats.front.counters,
-      request_throttle_wait_count: waits,
-      throttled_ops: refusals,
-      quorate_nodes_near_limit: largeNodes.count,
-      ...(deployment.isStandalone ? this.#changeCounters() : {}),
-    }
+    const measurements = termMetrics.measure(this.#terms)
+    frontMetrics.measure(this.traffic, measurements)
+    return { ...Object.fromEntries(mntrNumbers(measurements)), commit_count: this.appliedCount }
   }
 
   /** It is for Quorate's other packages, is unsupported, and may change in any release. */
@@ -128,6 +123,21 @@ export class ReplicaInspection {
       },
       refusals: () => terms.connectedService?.front.admission.refusals() ?? noRefusals,
     }
+  }
+
+  /** The source of `termMetrics`; as unsupported as {@link admission}. */
+  get measured(): MeasuredTerms {
+    return this.#terms
+  }
+
+  /** The statistics of this replica's connections; as unsupported as {@link admission}. */
+  get traffic(): FrontStats {
+    return this.#terms.stats.front
+  }
+
+  /** The transactions that this replica has applied while it served; as unsupported as {@link admission}. */
+  get appliedCount(): number {
+    return this.#terms.stats.counters.commit_count
   }
 
   /** As unsupported as {@link admission}. */
@@ -182,14 +192,5 @@ export class ReplicaInspection {
   /** Resets the latencies and counts, as the word `srst` does. */
   resetStats(): void {
     this.#terms.stats.front.reset()
-  }
-
-  #changeCounters(): Counters {
-    const authority = this.#terms.service?.authority
-    const counts = authority instanceof LeaderAuthority ? authority.changeCounts : undefined
-    return {
-      outstanding_changes_queued: counts?.queued ?? 0,
-      outstanding_changes_removed: counts?.removed ?? 0,
-    }
   }
 }

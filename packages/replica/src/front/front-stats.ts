@@ -1,9 +1,18 @@
 /** The traffic of all clients of a front end. */
 import { Refusals } from '../access/refusals.ts'
-import { type AdmissionCounters, noAdmissions } from '../admission/traffic-report.ts'
+import { type AdmissionCounters, admissionCounts } from '../admission/traffic-report.ts'
+import { releaseReasons } from '../hold/release-reason.ts'
 import type { ServerView } from '../monitoring/inspection.ts'
 import { Latency } from '../monitoring/latency.ts'
-import { RequestLatencies } from '../monitoring/request-latencies.ts'
+import {
+  counter,
+  countMetrics,
+  type MetricSet,
+  metricSet,
+  mntrNumbers,
+  zeroCounts,
+} from '../monitoring/metric-set.ts'
+import { latencyMetrics, RequestLatencies } from '../monitoring/request-latencies.ts'
 
 export class FrontStats {
   readonly latency: Latency = new Latency()
@@ -18,7 +27,7 @@ export class FrontStats {
   // `reset` leaves these as they are.
 
   readonly requestLatencies: RequestLatencies = new RequestLatencies()
-  readonly admissions: AdmissionCounters = noAdmissions()
+  readonly admissions: AdmissionCounters = zeroCounts(admissionCounts)
   readonly refusals: Refusals = new Refusals()
   /** With events, but without the lengths of the frames. */
   replyBytes = 0
@@ -35,15 +44,9 @@ export class FrontStats {
     return { latency, receivedCount, sentCount, lastReplyBytes, minReplyBytes, maxReplyBytes }
   }
 
-  /** By metric name. */
+  /** By their names in `mntr`. */
   get counters(): Record<string, number> {
-    const counters: Record<string, number> = {
-      response_bytes: this.replyBytes,
-      watch_bytes: this.eventBytes,
-    }
-    for (const [reason, count] of this.releasedCountByReason)
-      counters[`connections_released_${reason}`] = count
-    return counters
+    return Object.fromEntries(mntrNumbers(frontMetrics.measure(this)))
   }
 
   answered(type: number, latencyMs: number): void {
@@ -80,3 +83,18 @@ export class FrontStats {
     this.maxReplyBytes = -1
   }
 }
+
+/** A partitioned server reports those of its gateway. */
+export const frontMetrics: MetricSet<FrontStats> = metricSet([
+  latencyMetrics.from((stats) => stats.requestLatencies),
+  countMetrics(admissionCounts).from((stats) => stats.admissions),
+  counter('response_bytes', 'Bytes of replies to clients.', (stats) => stats.replyBytes),
+  counter('watch_bytes', 'Bytes of watch events sent.', (stats) => stats.eventBytes),
+  counter(
+    'quorate_connections_released_total',
+    'Client connections that were closed because of a leader change, by [reason](diagnostics.md#released-connections).',
+    ({ releasedCountByReason }) =>
+      releaseReasons.map((reason) => [{ reason }, releasedCountByReason.get(reason) ?? 0]),
+    { labels: ['reason'], mntr: 'connections_released' },
+  ),
+])

@@ -1,22 +1,25 @@
 /** Why a connection was closed instead of being kept through a leader change. */
-export type ReleaseReason =
+export const releaseReasons = [
   /** A third of the session timeout passed without a leader. */
-  | 'timeout'
+  'timeout',
   /** This server cannot connect to the new leader. */
-  | 'unreachable'
+  'unreachable',
   /** This server had applied transactions that were then truncated, or it received a snapshot. */
-  | 'history'
+  'history',
   /** The session has been used through another connection. */
-  | 'moved'
+  'moved',
   /** The session has ended, or the log does not record it with its current timeout. */
-  | 'session'
+  'session',
   /** The connection had no session yet. */
-  | 'handshake'
+  'handshake',
   /** The withheld replies and events grew too large. */
-  | 'output'
+  'output',
   /** The leader cannot tell whether the writes in flight will still be applied, or lacks Keeper operations that the client relies on. */
-  | 'leader'
+  'leader',
   /** This server became read-only, or a leader that serves no clients. */
-  | 'role'
+  'role',
   /** In a partitioned ensemble: the replica of a group that the connection used has stopped, or cannot be reached. */
-  | 'replica'
+  'replica',
+] as const
+
+export type ReleaseReason = (typeof releaseReasons)[number]

@@ -5,37 +5,75 @@ import { AccessState } from '../access/access-state.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { FrontStats } from '../front/front-stats.ts'
 import type { ServerView, SessionIdsByExpiry, SessionsView, WatchesView } from './inspection.ts'
+import { type Counts, zeroCounts } from './metric-set.ts'
 import type { Authority } from '../roles/authority.ts'
-import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { Session } from '../sessions/session-tracker.ts'
 
-interface ReplicaCounters extends Record<`connections_released_${ReleaseReason}`, number> {
-  /** A gauge: the requests for changes whose page has yet to be pushed. */
-  change_streams_waiting: number
-  /** Changes and entries of listings, counted once for each stream. */
-  changes_delivered: number
-  commit_count: number
-  connection_revalidate_count: number
-  /** Connections that were kept through a leader change. */
-  connections_resumed: number
-  /** Their requests that were submitted again. */
-  requests_resubmitted: number
-  /** Requests of learners to resume a session. */
-  revalidate_count: number
-  stale_sessions_expired: number
-  /** Watches that were not set because of `longWatchPathBytesMax`. */
-  watches_refused: number
-  /** A gauge: the bytes that currently count against `longWatchPathBytesMax`. */
-  readonly long_watch_path_bytes: number
-}
+/** What a replica counts. Each key is a field of `ReplicaStats.counters`. */
+export const replicaCounts = {
+  change_streams_waiting: {
+    type: 'gauge',
+    name: 'quorate_change_streams_waiting',
+    help: 'Change streams that are waiting for their next batch of changes.',
+    mntr: 'change_streams_waiting',
+  },
+  changes_delivered: {
+    type: 'counter',
+    name: 'quorate_changes_delivered_total',
+    help: 'Events sent to change streams.',
+    mntr: 'changes_delivered',
+  },
+  commit_count: {
+    type: 'counter',
+    name: 'quorate_applied_transactions_total',
+    help: 'Transactions applied while serving, in any role.',
+    mntr: 'applied_txn_count',
+  },
+  connection_revalidate_count: {
+    type: 'counter',
+    name: 'connection_revalidate_count',
+    help: 'Requests to resume a session.',
+    overGroups: 'root',
+  },
+  connections_resumed: {
+    type: 'counter',
+    name: 'quorate_connections_resumed_total',
+    help: 'Client connections that were kept through a leader change.',
+    mntr: 'connections_resumed',
+    overGroups: 'root',
+  },
+  requests_resubmitted: {
+    type: 'counter',
+    name: 'quorate_requests_resubmitted_total',
+    help: 'Requests that were in flight during a leader change, and that the server submitted again.',
+    mntr: 'requests_resubmitted',
+  },
+  revalidate_count: {
+    type: 'counter',
+    name: 'revalidate_count',
+    help: 'Requests to resume a session that this leader received from learners.',
+    overGroups: 'root',
+  },
+  stale_sessions_expired: {
+    type: 'counter',
+    name: 'stale_sessions_expired',
+    help: 'Sessions that this server has expired.',
+    overGroups: 'root',
+  },
+  watches_refused: {
+    type: 'counter',
+    name: 'quorate_watches_refused_total',
+    help: 'Watches refused because of `quorate.longWatchPathBytes`.',
+    mntr: 'watches_refused',
+  },
+} as const
 
 export class ReplicaStats {
   readonly front: FrontStats = new FrontStats()
   readonly access: AccessState = new AccessState()
   /** The watches of the tree that is being served, if one is. */
   watches: WatchTable | undefined
-  /** By metric name. */
-  readonly counters: ReplicaCounters = countersOf(this)
+  readonly counters: Counts<typeof replicaCounts> = zeroCounts(replicaCounts)
 
   view(
     tree: Tree,
@@ -131,33 +169,4 @@ function idsByExpiry(sessions: ReadonlyMap<number, ReadonlySet<Session>>): Sessi
 /** All watchers of a replica's tree are its connections. */
 function sessionIdOf(watcher: Watcher): SessionId {
   return (watcher as ClientConnection).sessionId
-}
-
-function countersOf(stats: ReplicaStats): ReplicaCounters {
-  const counters: Omit<ReplicaCounters, 'long_watch_path_bytes'> = {
-    change_streams_waiting: 0,
-    changes_delivered: 0,
-    commit_count: 0,
-    connection_revalidate_count: 0,
-    connections_resumed: 0,
-    connections_released_timeout: 0,
-    connections_released_unreachable: 0,
-    connections_released_history: 0,
-    connections_released_moved: 0,
-    connections_released_session: 0,
-    connections_released_handshake: 0,
-    connections_released_output: 0,
-    connections_released_leader: 0,
-    connections_released_role: 0,
-    connections_released_replica: 0,
-    requests_resubmitted: 0,
-    revalidate_count: 0,
-    stale_sessions_expired: 0,
-    watches_refused: 0,
-  }
-  // A getter in the literal would make every counter slow to update.
-  return Object.defineProperty(counters as ReplicaCounters, 'long_watch_path_bytes', {
-    enumerable: true,
-    get: () => stats.watches?.longPathBytes ?? 0,
-  })
 }

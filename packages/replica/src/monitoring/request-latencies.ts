@@ -2,6 +2,7 @@
 import { OpCode } from '@quorate/protocol'
 import { isWrite } from '../front/operations.ts'
 import { Histogram, type HistogramView } from './histogram.ts'
+import { type MetricSet, metricSet, summary, type Totals } from './metric-set.ts'
 
 export type RequestKind = 'read' | 'write' | 'sync' | 'ping'
 export type RequestLatenciesView = Readonly<Record<RequestKind, HistogramView>>
@@ -29,5 +30,36 @@ export class RequestLatencies implements RequestLatenciesView {
       default:
         return (isWrite(type) ? this.write : this.read).record(latencyMs)
     }
+  }
+}
+
+const kinds: readonly RequestKind[] = ['read', 'write', 'sync', 'ping']
+
+export const latencyMetrics: MetricSet<RequestLatenciesView> = metricSet([
+  {
+    type: 'histogram',
+    name: 'quorate_request_duration_seconds',
+    help: 'Time from reading a request to queuing its reply, by kind: read, write, sync, ping. The resolution is 1 ms. Delays caused by rate limits are left out.',
+    labels: ['kind'],
+    read: (latencies) => kinds.map((kind) => [{ kind }, latencies[kind]]),
+  },
+  summary(
+    'readlatency',
+    'Latency of reads, syncs and pings, in ms.',
+    ({ read, sync, ping }) => totalsOf([read, sync, ping]),
+    { mntr: false },
+  ),
+  summary(
+    'updatelatency',
+    'Latency of writes, in ms. The creation of a session is not included.',
+    ({ write }) => totalsOf([write]),
+    { mntr: false },
+  ),
+])
+
+function totalsOf(histograms: readonly HistogramView[]): Totals {
+  return {
+    count: histograms.reduce((total, { count }) => total + count, 0),
+    sum: histograms.reduce((total, { sumMs }) => total + sumMs, 0),
   }
 }

@@ -1,6 +1,6 @@
 /** The seam between a server's core and its features. The core calls a feature only through these interfaces (ADR 87). */
 import type { Agent, LoadAgent } from '@quorate/cluster'
-import type { ForgetHandler } from '@quorate/replica/internal'
+import type { ForgetHandler, Measurements } from '@quorate/replica/internal'
 import type { Questions } from '../ensemble/peer-questions.ts'
 import type { TransferOutcome } from '../four-letter-words/keeper-control.ts'
 import type { BackupStatus } from '../monitoring/backup-status.ts'
@@ -40,6 +40,8 @@ export interface FeatureServices {
   /** Whether a member should not be given the leadership of a partition group. */
   readonly declinesLeadership?: (serverId: number, voters?: readonly number[]) => Promise<boolean>
   readonly forget?: ForgetHandler
+  /** Adds the values of the features' metrics. */
+  readonly measure?: (into: Measurements) => void
   /** Notifies a member that it lags behind this one. */
   readonly reportLag?: (serverId: number) => void
   /** @param to the ID of the next leader, or undefined for any voter that is caught up */

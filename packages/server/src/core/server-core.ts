@@ -246,7 +246,7 @@ export class ServerCore {
       forget: (client, path) => features.services.forget?.(client, path),
       memory: this.pressure,
       admitSession: (attempt) => this.clientPort.admitSession(attempt),
-      ensembleNameChecked: (outcome) => void this.#meters.ensembleAuthCounts[outcome]++,
+      ensembleNameChecked: (outcome) => void this.#meters.counters[`ensemble_auth_${outcome}`]++,
     }
   }
 
@@ -328,6 +328,7 @@ export class ServerCore {
       health: this.health,
       digests: this.#digests,
       port: this.clientPort,
+      shedding: this.shedding,
       clientPortNumber: () => this.bound.port,
       exposure: {
         address: () => this.bound.address,

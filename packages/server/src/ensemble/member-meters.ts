@@ -1,5 +1,6 @@
 /** Counts the elections, outages and learner synchronisations of an ensemble member, as ZooKeeper's metrics define them. */
 import type { MemberState } from '@quorate/replica'
+import { counter, type MetricSet, metricSet, summary } from '@quorate/replica/internal'
 import { Summary } from '../monitoring/server-meters.ts'
 import type { Outage } from './quorum-alarm.ts'
 
@@ -67,3 +68,22 @@ export class MemberMeters {
     else this.diffCount++
   }
 }
+
+export const electionMetrics: MetricSet<MemberMeters> = metricSet([
+  counter(
+    'looking_count',
+    'Times that the server began to look for a leader.',
+    (meters) => meters.lookingCount,
+  ),
+  summary('election_time', 'Duration of elections, in ms.', (meters) => meters.electionTime),
+  summary(
+    'unavailable_time',
+    'Time for which the server did not serve, as during an election, in ms.',
+    (meters) => meters.unavailableTime,
+  ),
+  summary(
+    'leader_unavailable_time',
+    'Time for which the server did not serve before it became the leader, in ms.',
+    (meters) => meters.leaderUnavailableTime,
+  ),
+])

@@ -1,6 +1,7 @@
 /** Logs each term (a period in which this member serves under one leader), and keeps its statistics for the four-letter words. */
 import type { LogCode, Role } from '@quorate/consensus'
 import type { ServerReplica, TermObserver } from '@quorate/replica'
+import { counter, type MetricSet, metricSet } from '@quorate/replica/internal'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { MemberMeters } from './member-meters.ts'
@@ -61,7 +62,7 @@ export class TermRecord implements TermObserver {
   }
 
   get #commitCount(): number {
-    return this.#options.replica().inspection.counters()['commit_count'] ?? 0
+    return this.#options.replica().inspection.appliedCount
   }
 
   /** A transaction of this length was appended to the log. */
@@ -113,3 +114,37 @@ class ProposalSizes {
     this.max = -1
   }
 }
+
+/** Apache ZooKeeper reports these on a standalone server too, as zeros. */
+export const transactionMetrics: MetricSet<{ readonly terms: TermRecord | undefined }> = metricSet([
+  counter(
+    'commit_count',
+    'Transactions committed as the leader of an ensemble.',
+    ({ terms }) => terms?.transactionCounts.commit_count ?? 0,
+  ),
+  counter(
+    'proposal_count',
+    'Transactions proposed as the leader of an ensemble.',
+    ({ terms }) => terms?.transactionCounts.proposal_count ?? 0,
+  ),
+  counter(
+    'learner_proposal_received_count',
+    'Proposals received as a follower.',
+    ({ terms }) => terms?.transactionCounts.learner_proposal_received_count ?? 0,
+  ),
+  counter(
+    'learner_commit_received_count',
+    'Transactions committed as a follower or observer.',
+    ({ terms }) => terms?.transactionCounts.learner_commit_received_count ?? 0,
+  ),
+  counter(
+    'snap_count',
+    'Learners synchronized with a snapshot.',
+    ({ terms }) => terms?.meters.snapCount ?? 0,
+  ),
+  counter(
+    'diff_count',
+    'Learners synchronized from the log.',
+    ({ terms }) => terms?.meters.diffCount ?? 0,
+  ),
+])

@@ -1,13 +1,17 @@
 /** The list of a server's features. They start in this order and stop in reverse, and each can use the views of those before it. */
 import type { LiveConfig } from '@quorate/config/internal'
+import { type MetricSet, metricSet } from '@quorate/replica/internal'
 import { type CoreOptions, ServerCore } from '../core/server-core.ts'
 import { autopilotFeature, type AutopilotView } from './autopilot/feature.ts'
+import { autopilotMetrics } from './autopilot/metrics.ts'
 import { backupFeature, type BackupView, loadBackups } from './backup/feature.ts'
+import { backupMetrics } from './backup/metrics.ts'
 import { diagnosisFeature, type DiagnosisView } from './diagnosis/feature.ts'
 import { forgetFeature } from './forget/feature.ts'
 import { openGroupFeatures } from './group-features.ts'
 import { maintenanceFeature, type MaintenanceView } from './maintenance/feature.ts'
 import { memoryFeature, type MemoryView } from './memory/feature.ts'
+import { memoryMetrics } from './memory/metrics.ts'
 import { tracingFeature } from './tracing/feature.ts'
 
 /** The views that the admin server reads. */
@@ -18,6 +22,12 @@ export interface FeatureViews {
   readonly maintenance: MaintenanceView
   readonly autopilot: AutopilotView
 }
+
+export const featureMetrics: MetricSet<FeatureViews> = metricSet([
+  memoryMetrics.from(({ memory }) => memory),
+  backupMetrics.from(({ backups }) => backups.schedule?.status),
+  autopilotMetrics.from(({ autopilot }) => autopilot),
+])
 
 /** Builds a server's core and features. Nothing is open or running when this resolves. */
 export async function assemble(
@@ -36,7 +46,9 @@ export async function assemble(
   const autopilot = features.add(await autopilotFeature(core))
   features.add(forgetFeature(core, diagnosis))
 
-  return { core, views: { memory, diagnosis, backups, maintenance, autopilot } }
+  const views = { memory, diagnosis, backups, maintenance, autopilot }
+  features.add({ services: { measure: (into) => void featureMetrics.measure(views, into) } })
+  return { core, views }
 }
 
 /** Loads the code of the features that a reload turns on, so that a failure refuses the reload before anything has changed. */

@@ -1,10 +1,11 @@
 /** The words about the server as a whole: srvr, stat, conf, dirs, envi, mntr. */
 import { formatZxid } from '@quorate/protocol'
-import type { ServerView } from '@quorate/replica'
 import { dataLines } from '../monitoring/data-problems.ts'
 import { briefConnection } from './connection-words.ts'
 import type { DirectorySizes, InspectedServer } from './inspected-server.ts'
 import { javaAverage } from './java-text.ts'
+import { mntrValuesOf } from './mntr-values.ts'
+import { servingEnsembleOf, viewMetrics } from './view-metrics.ts'
 
 export function srvr(server: InspectedServer): string {
   return `${heading(server)}${statistics(server)}`
@@ -177,49 +178,8 @@ export function* monitorValues(
 ): Iterable<readonly [string, string | number]> {
   yield ['version', server.version]
   yield ['server_state', server.mode]
-  yield* ensembleValues(server)
-  yield* viewValues(server.view())
-  yield ['num_alive_connections', server.connectionCount]
+  const ensemble = servingEnsembleOf(server)
+  if (ensemble !== undefined) yield ['peer_state', ensemble.peerState]
+  yield* mntrValuesOf(viewMetrics.measure(server))
   yield* server.metrics()
-}
-
-function* ensembleValues({
-  ensemble,
-  mode,
-}: InspectedServer): Iterable<readonly [string, string | number]> {
-  // Apache ZooKeeper reports no ensemble metrics in read-only mode.
-  if (ensemble === undefined || mode === 'read-only') return
-  yield ['peer_state', ensemble.peerState]
-  yield ['quorum_size', ensemble.voterCount]
-  const { leading, observerMasterId, servedObserverCount } = ensemble
-  if (observerMasterId !== undefined) yield ['observer_master_id', observerMasterId]
-  if (servedObserverCount !== undefined) yield ['synced_observers', servedObserverCount]
-  if (leading === undefined) return
-  yield ['learners', leading.learnerCount]
-  yield ['synced_followers', leading.followerCount]
-  yield ['synced_non_voting_followers', leading.nonVoterCount]
-  yield ['synced_observers', leading.observerCount]
-  yield ['pending_syncs', leading.pendingSyncCount]
-  yield ['leader_uptime', leading.leadingForMs]
-  yield ['last_proposal_size', leading.proposalBytes.last]
-  yield ['max_proposal_size', leading.proposalBytes.max]
-  yield ['min_proposal_size', leading.proposalBytes.min]
-}
-
-function* viewValues(view: ServerView): Iterable<readonly [string, string | number]> {
-  yield ['avg_latency', javaAverage(view.latency.averageMs)]
-  yield ['max_latency', view.latency.maxMs]
-  yield ['min_latency', view.latency.minMs]
-  yield ['packets_received', view.receivedCount]
-  yield ['packets_sent', view.sentCount]
-  yield ['outstanding_requests', view.outstandingCount]
-  yield ['znode_count', view.nodeCount]
-  yield ['watch_count', view.watchCount]
-  yield ['ephemerals_count', view.ephemeralCount]
-  yield ['approximate_data_size', view.approximateDataSize]
-  yield ['global_sessions', view.globalSessionCount ?? view.sessionCount]
-  yield ['local_sessions', view.localSessionCount ?? 0]
-  yield ['last_client_response_size', view.lastReplyBytes]
-  yield ['max_client_response_size', view.maxReplyBytes]
-  yield ['min_client_response_size', view.minReplyBytes]
 }

@@ -60,7 +60,7 @@ export class ServerReports {
   }
 
   digestMismatched({ zxid, expected, found }: TreeNotice<'digestMismatched'>): void {
-    this.#meters.digestMismatchCount++
+    this.#meters.counters.digest_mismatches++
     const message = `Digest mismatch after zxid 0x${zxid.toString(16)}: the data tree has ${found}, but the transaction records ${expected}. The data of this server, or of the server that wrote the transaction, is corrupt. Keep its files. The voters of an ensemble now compare their trees. Compare a standalone server with a backup.`
     this.#log.write({ level: 'error', code: 'DIGEST_MISMATCH', message })
   }

@@ -1,12 +1,25 @@
 /** The measurements of one replica, as plain data that can cross threads. A partitioned server adds up those of its replicas. */
 import type { ServerConfig } from '@quorate/config'
+import { assertInvariant } from '@quorate/protocol'
 import type { HistogramView, ServerReplica } from '@quorate/replica'
-import type { TermRecord } from '../ensemble/term-record.ts'
-import type { ServerMeters, SummaryView } from './server-meters.ts'
+import {
+  countMetrics,
+  gauge,
+  journalMetrics,
+  type MetricDeclaration,
+  MetricSet,
+  metricSet,
+  mntrNameOf,
+  storeMetrics,
+  summary,
+  termMetrics,
+} from '@quorate/replica/internal'
+import { type TermRecord, transactionMetrics } from '../ensemble/term-record.ts'
+import { serverCounts, type ServerMeters, type SummaryView } from './server-meters.ts'
 
 type Figures = Readonly<Record<string, number>>
 
-/** Figures for which a sum over replicas is meaningful. Their keys are the names in `mntr`. */
+/** Figures that can be combined over replicas. Their keys are the names in `mntr`. */
 export interface ReplicaFigures {
   readonly counters: Figures
   readonly gauges: Figures
@@ -18,58 +31,93 @@ export interface ReplicaFigures {
 
 export interface MeasuredReplica {
   readonly replica: ServerReplica
+  /** False for the replica of a data group. */
+  readonly isRoot: boolean
   readonly meters: ServerMeters
   /** Undefined on a standalone server. */
   readonly terms: TermRecord | undefined
   readonly config: Pick<ServerConfig, 'storage'>
 }
 
-/** The replica's counters of work that each group does for itself. The others concern sessions and client connections. */
-const groupCounterNames: ReadonlySet<string> = new Set([
-  'watch_bytes',
-  'watches_refused',
-  'changes_delivered',
-  'request_throttle_wait_count',
-  'throttled_ops',
-  'outstanding_changes_queued',
-  'outstanding_changes_removed',
+const ofEachReplica: MetricSet<MeasuredReplica> = metricSet([
+  transactionMetrics,
+  termMetrics.from(({ replica }) => replica.inspection.measured),
+  countMetrics(serverCounts).from(({ meters }) => meters.counters),
+  gauge(
+    'quorate_file_check_timestamp_seconds',
+    'When the background check last completed a pass over the data files without finding damage, in seconds since 1970. It is 0 before the first pass. With partitions, the earliest of all groups.',
+    ({ meters }) => Math.floor(meters.filesCheckedAtMs / 1_000),
+    { overGroups: 'min' },
+  ),
+  gauge(
+    'quorate_storage_budget_bytes',
+    'The memory budget: quorate.storage.cacheMb for each group on the server.',
+    ({ config: { storage } }) => (storage?.mode === 'rocksdb' ? storage.cacheBytes : undefined),
+  ),
+  storeMetrics.from(({ replica }) => {
+    const status = replica.storeStatus()
+    const cache = status && replica.tree.storage?.counters
+    return status && cache && { status, cache }
+  }),
+  journalMetrics.from(
+    ({ replica: { changeJournal } }) =>
+      changeJournal && { ...changeJournal.status(), wallMs: Date.now() },
+  ),
 ])
-const oldestChangeName = 'quorate_history_oldest_change_age_seconds'
-const fileCheckName = 'quorate_file_check_timestamp_seconds'
-const stalledName = 'quorate_storage_compaction_stalled'
 
-export function figuresOf({ replica, meters, terms, config }: MeasuredReplica): ReplicaFigures {
-  const counters = replica.inspection.counters()
-  const { storage } = config
-  const store = storeFiguresOf(replica)
+const declarationByKey = new Map(ofEachReplica.declarations.map((it) => [keyOf(it), it]))
+
+/** The metrics of the replicas, read from the figures of one or from their sum. */
+export const figureMetrics: MetricSet<ReplicaFigures> = metricSet([
+  new MetricSet(ofEachReplica.declarations, (figures: ReplicaFigures, into) => {
+    for (const declaration of ofEachReplica.declarations) {
+      const value = figureOf(figures, declaration)
+      if (value !== undefined) into.set(declaration, value)
+    }
+  }),
+  summary(
+    'fsynctime',
+    'Duration of each fsync of the transaction log, in ms.',
+    (figures) => figures.syncTime,
+  ),
+  summary('snapshottime', 'Time to write a snapshot, in ms.', (figures) => figures.snapshotTime),
+  {
+    type: 'histogram',
+    name: 'quorate_fsync_duration_seconds',
+    help: 'Duration of each fsync of the transaction log.',
+    read: (figures) => figures.syncDurations,
+  },
+])
+
+export function figureOf(
+  figures: ReplicaFigures,
+  declaration: MetricDeclaration,
+): number | undefined {
+  return (declaration.type === 'counter' ? figures.counters : figures.gauges)[keyOf(declaration)]
+}
+
+function keyOf(declaration: MetricDeclaration): string {
+  return mntrNameOf(declaration) ?? declaration.name
+}
+
+export function figuresOf(measured: MeasuredReplica): ReplicaFigures {
+  const { meters, isRoot } = measured
+  const counters: Record<string, number> = {}
+  const gauges: Record<string, number> = {}
+  for (const [declaration, value] of ofEachReplica.measure(measured)) {
+    assertInvariant(
+      typeof value === 'number',
+      'a metric of each replica is one number',
+      declaration.name,
+    )
+    if (declaration.overGroups === 'root' && !isRoot) continue
+    const figures = declaration.type === 'counter' ? counters : gauges
+    figures[keyOf(declaration)] = value
+  }
   const { boundsMs, counts, count, sumMs } = meters.syncDurations
   return {
-    counters: {
-      // A standalone server neither leads nor follows.
-      commit_count: 0,
-      proposal_count: 0,
-      learner_commit_received_count: 0,
-      learner_proposal_received_count: 0,
-      ...terms?.transactionCounts,
-      // ZooKeeper counts commits on a leader only, whereas the replica counts each transaction that it applies.
-      applied_txn_count: counters['commit_count'] ?? 0,
-      snap_count: terms?.meters.snapCount ?? 0,
-      diff_count: terms?.meters.diffCount ?? 0,
-      digest_mismatches_count: meters.digestMismatchCount,
-      ...Object.fromEntries(
-        Object.entries(counters).filter(([name]) => groupCounterNames.has(name)),
-      ),
-      ...store?.counters,
-    },
-    gauges: {
-      change_streams_waiting: counters['change_streams_waiting'] ?? 0,
-      long_watch_path_bytes: counters['long_watch_path_bytes'] ?? 0,
-      quorate_nodes_near_limit: counters['quorate_nodes_near_limit'] ?? 0,
-      ...(storage?.mode === 'rocksdb' && { quorate_storage_budget_bytes: storage.cacheBytes }),
-      ...store?.gauges,
-      ...historyGaugesOf(replica),
-      [fileCheckName]: Math.floor(meters.filesCheckedAtMs / 1_000),
-    },
+    counters,
+    gauges,
     slowSyncCount: meters.slowSyncCount,
     syncTime: meters.syncTime.view(),
     syncDurations: { boundsMs, counts: counts.slice(), count, sumMs },
@@ -77,55 +125,10 @@ export function figuresOf({ replica, meters, terms, config }: MeasuredReplica): 
   }
 }
 
-function historyGaugesOf({ changeJournal }: ServerReplica): Figures | undefined {
-  if (changeJournal === undefined) return undefined
-  const { diskBytes, memoryBytes, oldestMs = Infinity } = changeJournal.status()
-  return {
-    quorate_history_disk_bytes: diskBytes,
-    quorate_history_memory_bytes: memoryBytes,
-    [oldestChangeName]: Math.max(0, Math.floor((Date.now() - oldestMs) / 1_000)),
-  }
-}
-
-/** Undefined unless the replica has an open store. */
-function storeFiguresOf(
-  replica: ServerReplica,
-): Pick<ReplicaFigures, 'counters' | 'gauges'> | undefined {
-  const status = replica.storeStatus()
-  const cache = status && replica.tree.storage?.counters
-  if (status === undefined || cache === undefined) return undefined
-  return {
-    counters: {
-      quorate_storage_cache_hits: cache.hits,
-      quorate_storage_cache_misses: cache.misses + cache.scans,
-      quorate_storage_cache_prefetches: cache.prefetchedKeys,
-      quorate_storage_cache_evictions: cache.evictions,
-      quorate_storage_flushes: status.flushCount,
-      quorate_storage_flushed_bytes: status.flushedBytes,
-      quorate_storage_checkpoints: status.checkpointCount,
-      quorate_storage_write_stalls: status.stallCount,
-    },
-    gauges: {
-      quorate_storage_cache_bytes: cache.cachedBytes,
-      quorate_storage_store_memory_bytes: status.memoryBytes,
-      quorate_storage_store_disk_bytes: status.diskBytes,
-      [stalledName]: Number(status.isWriteStalled),
-    },
-  }
-}
-
 export function addFigures(a: ReplicaFigures, b: ReplicaFigures): ReplicaFigures {
-  const gauges = addByName(a.gauges, b.gauges)
-  for (const name of [stalledName, oldestChangeName])
-    if (name in gauges) gauges[name] = Math.max(a.gauges[name] ?? 0, b.gauges[name] ?? 0)
-  if (fileCheckName in gauges)
-    gauges[fileCheckName] = Math.min(
-      a.gauges[fileCheckName] ?? Infinity,
-      b.gauges[fileCheckName] ?? Infinity,
-    )
   return {
-    counters: addByName(a.counters, b.counters),
-    gauges,
+    counters: combine(a.counters, b.counters),
+    gauges: combine(a.gauges, b.gauges),
     slowSyncCount: a.slowSyncCount + b.slowSyncCount,
     syncTime: addSummaries(a.syncTime, b.syncTime),
     syncDurations: {
@@ -138,10 +141,15 @@ export function addFigures(a: ReplicaFigures, b: ReplicaFigures): ReplicaFigures
   }
 }
 
-function addByName(a: Figures, b: Figures): Record<string, number> {
-  const sums = { ...a }
-  for (const [name, value] of Object.entries(b)) sums[name] = (sums[name] ?? 0) + value
-  return sums
+function combine(a: Figures, b: Figures): Figures {
+  const combined = { ...a }
+  for (const [key, value] of Object.entries(b)) {
+    const other = a[key]
+    const rule = declarationByKey.get(key)?.overGroups
+    if (other === undefined) combined[key] = value
+    else combined[key] = rule === 'max' || rule === 'min' ? Math[rule](other, value) : other + value
+  }
+  return combined
 }
 
 function addSummaries(a: SummaryView, b: SummaryView): SummaryView {

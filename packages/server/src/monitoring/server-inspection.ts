@@ -13,19 +13,21 @@ import type {
   SessionsView,
   WatchesView,
 } from '@quorate/replica'
-import type { AccessState } from '@quorate/replica/internal'
+import type { AccessState, Measurements } from '@quorate/replica/internal'
 import { type Exposure, ownRisks } from './open-risks.ts'
 import type { BackupStatus } from './backup-status.ts'
 import type { FeatureServices } from '../core/feature.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'
+import type { ConnectionShedding } from '../network/client-port/connection-shedding.ts'
+import { coreMetrics } from './core-metrics.ts'
 import type { Digest, DigestSamples } from './digest-samples.ts'
 import { readInBackground } from '../disk/background-files.ts'
 import { fileRangeOf, sharedMeasurement, totalSizes } from './file-figures.ts'
 import { groupFiguresOf, type HostedFigures, type ReportedGroup } from './group-figures.ts'
 import { figuresOf, type MeasuredReplica, type ReplicaFigures } from './replica-figures.ts'
 import { MemberMeters } from '../ensemble/member-meters.ts'
-import { descriptorCounts, environmentLines } from './environment.ts'
+import { environmentLines } from './environment.ts'
 import type {
   ConfigurationView,
   DirectorySizes,
@@ -37,10 +39,11 @@ import type {
   ListedConnection,
   ServerMode,
 } from '../four-letter-words/inspected-server.ts'
-import { javaAverage } from '../four-letter-words/java-text.ts'
+import { mntrValuesOf } from '../four-letter-words/mntr-values.ts'
+import { viewMetrics } from '../four-letter-words/view-metrics.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerHealth } from './server-health.ts'
-import type { ServerMeters, SummaryView } from './server-meters.ts'
+import type { ServerMeters } from './server-meters.ts'
 import { serverVersion } from './server-version.ts'
 import type { MemberReach } from './undo-reach.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
@@ -63,6 +66,7 @@ export interface InspectionSources {
   readonly memberships?: Pick<MembershipStore, 'committed'> | undefined
   readonly digests: DigestSamples
   readonly port: ClientPort<ServedConnection>
+  readonly shedding: ConnectionShedding
   readonly disk: Disk
   readonly stores?: MachineStores | undefined
   readonly meters: ServerMeters
@@ -202,7 +206,7 @@ export class ServerInspection implements InspectedServer {
 
   get #root(): MeasuredReplica {
     const { driver, meters, member, config } = this.#sources
-    return { replica: driver.replica, meters, terms: member?.terms, config }
+    return { replica: driver.replica, isRoot: true, meters, terms: member?.terms, config }
   }
 
   lastSnapshot(): { readonly zxid: Zxid; readonly path: string } | undefined {
@@ -301,75 +305,44 @@ export class ServerInspection implements InspectedServer {
     this.#sources.partitions?.node.gateway.traffic.reset()
   }
 
+  /** The values of `mntr` besides those of `viewMetrics`. */
   *metrics(): Iterable<readonly [string, string]> {
-    const { config, port, meters, driver, member, partitions, isDiskless } = this.#sources
-    const { replica } = driver
+    const { config, meters, member } = this.#sources
     const { ensemble } = config
     yield [
       'quorate_consensus',
       ensemble === undefined ? 'standalone' : (ensemble.consensus ?? 'zab'),
     ]
-    const clusterId = member && replica.engineStatus()?.clusterId
+    const clusterId = member && this.replica.engineStatus()?.clusterId
     if (clusterId !== undefined) yield ['quorate_cluster_id', clusterId]
     yield ['quorate_storage', config.storage?.mode ?? 'memory']
-    if (partitions !== undefined) yield* partitionLines(partitions.node)
-    const { notReady, failureTolerance } = this.health
-    yield ['quorate_ready', notReady === undefined ? '1' : '0']
-    if (failureTolerance !== undefined)
-      yield ['quorate_failure_tolerance', String(failureTolerance)]
-    const { backups } = this
-    if (backups !== undefined) yield* backupLines(backups)
-    yield ['uptime', String(this.uptimeMs)]
     yield ['process_uptime', String(Math.round(process.uptime() * 1_000))]
-    const descriptors = descriptorCounts()
-    if (descriptors !== undefined) {
-      yield ['open_file_descriptor_count', String(descriptors.open)]
-      yield ['max_file_descriptor_count', String(descriptors.max)]
-    }
-    yield ['bytes_received_count', String(port.receivedBytes)]
-    yield ['connection_rejected', String(port.rejectedCount)]
-    yield ['connection_request_count', String(port.sessionRequestCount)]
-    yield ['connection_drop_count', String(port.droppedCount)]
-    yield ['connection_drop_probability', javaAverage(port.dropProbability)]
-    yield ['sessionless_connections_expired', String(port.sessionlessExpiredCount)]
-    yield ['outstanding_tls_handshake', String(port.tls?.handshakes.outstandingCount ?? 0)]
-    yield ['tls_handshake_exceeded', String(port.tls?.exceededCount ?? 0)]
-    yield ['unsuccessful_handshake', String(port.tls?.failedCount ?? 0)]
-    // ZooKeeper counts only failures of TLS under this name, not those of SASL or of auth packets.
-    yield ['auth_failed_count', String(port.tls?.failedCount ?? 0)]
-    for (const [outcome, count] of Object.entries(meters.ensembleAuthCounts))
-      yield [`ensemble_auth_${outcome}`, String(count)]
-    yield* memberLines(member?.terms.meters ?? new MemberMeters(monotonicMs))
-    const figures = this.figures()
-    const counters: Record<string, number> = {
-      ...replica.inspection.counters(),
-      ...figures.counters,
-      ...figures.gauges,
-      serving_without_disk: Number(isDiskless),
-      ...partitions?.node.gateway.traffic.counters,
-      ...(partitions && { change_streams_waiting: partitions.node.gateway.waitingStreamCount }),
-    }
-    for (const [name, value] of Object.entries(counters)) yield [name, String(Math.round(value))]
-    yield* summaryLines('fsynctime', figures.syncTime)
-    yield* summaryLines('snapshottime', figures.snapshotTime)
     yield ['startup_load_time', String(meters.recoveryMs)]
+    for (const [name, value] of mntrValuesOf(this.#measureParts())) yield [name, String(value)]
   }
-}
 
-/** ZooKeeper prints these on a standalone server too, as zeros. */
-function* memberLines(meters: MemberMeters): Iterable<readonly [string, string]> {
-  yield ['looking_count', String(meters.lookingCount)]
-  yield* summaryLines('election_time', meters.electionTime)
-  yield* summaryLines('unavailable_time', meters.unavailableTime)
-  yield* summaryLines('leader_unavailable_time', meters.leaderUnavailableTime)
-}
+  /** The present values of the declared metrics. It is for Quorate's other packages, and may change in any release. */
+  measure(): Measurements {
+    const measurements = this.#measureParts()
+    return this.isServing ? viewMetrics.measure(this, measurements) : measurements
+  }
 
-function* summaryLines(name: string, summary: SummaryView): Iterable<readonly [string, string]> {
-  yield [`avg_${name}`, javaAverage(summary.count === 0 ? 0 : summary.sum / summary.count)]
-  yield [`min_${name}`, String(Math.round(summary.min))]
-  yield [`max_${name}`, String(Math.round(summary.max))]
-  yield [`cnt_${name}`, String(summary.count)]
-  yield [`sum_${name}`, String(Math.round(summary.sum))]
+  #measureParts(): Measurements {
+    const { member, services } = this.#sources
+    const hosted = this.#hostedFigures()
+    const measurements = coreMetrics.measure({
+      ...this.#sources,
+      server: this,
+      replica: this.replica,
+      uptimeMs: this.uptimeMs,
+      // Apache ZooKeeper reports these on a standalone server too, as zeros.
+      elections: member?.terms.meters ?? new MemberMeters(monotonicMs),
+      figures: hosted?.total ?? figuresOf(this.#root),
+      groups: hosted?.groups,
+    })
+    services.measure?.(measurements)
+    return measurements
+  }
 }
 
 const noLatency: LatencyView = { minMs: 0, averageMs: 0, maxMs: 0, count: 0 }
@@ -410,30 +383,4 @@ function partitionedView(root: ServerView, { totals, gateway }: PartitionNode): 
     ephemeralCount: root.ephemeralCount + totals.ephemeralCount,
     watchCount: gateway.watches.totalCount,
   }
-}
-
-/** The lines of `mntr` that only a partitioned server has. */
-function* partitionLines(node: PartitionNode): Iterable<readonly [string, string]> {
-  const { totals, gateway } = node
-  const { switches, barriers, retries, handovers, refusedMultis } = gateway.counters
-  const figures = {
-    groups: totals.groupCount,
-    unavailable_groups: totals.unavailableCount,
-    degraded_groups: node.degradedCount,
-    writes_stopped: Number(node.areWritesStopped),
-    group_switches: switches,
-    barriers,
-    retries,
-    watch_handovers: handovers,
-    refused_multis: refusedMultis,
-  }
-  for (const [name, value] of Object.entries(figures))
-    if (value !== undefined) yield [`quorate_partition_${name}`, String(value)]
-}
-
-function* backupLines(backups: BackupStatus): Iterable<readonly [string, string]> {
-  yield ['quorate_backup_age_seconds', String(Math.floor(backups.ageMs / 1_000))]
-  yield ['quorate_backup_log_age_seconds', String(Math.floor(backups.logAgeMs / 1_000))]
-  yield ['quorate_backup_failing', backups.problem === undefined ? '0' : '1']
-  yield ['quorate_backup_overdue', backups.isOverdue ? '1' : '0']
 }

@@ -1,6 +1,34 @@
 import { Histogram } from '@quorate/replica'
+import { type Counts, zeroCounts } from '@quorate/replica/internal'
 
 const syncBoundsMs = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000]
+
+/** What the server counts for each of its replicas. Each key is a field of `ServerMeters.counters`. */
+export const serverCounts = {
+  digest_mismatches: {
+    type: 'counter',
+    name: 'digest_mismatches_count',
+    help: 'Transactions after which the tree had an unexpected digest.',
+  },
+  ensemble_auth_success: {
+    type: 'counter',
+    name: 'ensemble_auth_success',
+    help: 'Auth packets that named this ensemble.',
+    overGroups: 'root',
+  },
+  ensemble_auth_fail: {
+    type: 'counter',
+    name: 'ensemble_auth_fail',
+    help: 'Auth packets that named another ensemble.',
+    overGroups: 'root',
+  },
+  ensemble_auth_skip: {
+    type: 'counter',
+    name: 'ensemble_auth_skip',
+    help: 'Auth packets of the scheme `ensemble` that were accepted because the packet or the server has no ensemble name.',
+    overGroups: 'root',
+  },
+} as const
 
 /** What the server measures itself, besides what the replica and the client port count. */
 export class ServerMeters {
@@ -19,13 +47,7 @@ export class ServerMeters {
   slowSyncCount = 0
   /** The duration of each snapshot in milliseconds, from its first slice to its final rename. */
   readonly snapshotTime: Summary = new Summary()
-  digestMismatchCount = 0
-  /** Auth packets of the scheme `ensemble`, by outcome. */
-  readonly ensembleAuthCounts: Record<'success' | 'fail' | 'skip', number> = {
-    success: 0,
-    fail: 0,
-    skip: 0,
-  }
+  readonly counters: Counts<typeof serverCounts> = zeroCounts(serverCounts)
 
   constructor(startedAtMs: number) {
     this.startedAtMs = startedAtMs

@@ -54,13 +54,16 @@ export class ServerMetrics {
 
   /** Call this only while the server serves. */
   serving(): ServingMetrics {
-    const { tree, lastZxid } = this.#replica
-    const status = this.#replica.engineStatus()
-    return {
-      epoch: status?.name === 'standalone' ? undefined : status?.epoch,
-      globalSessionCount: tree.timeoutMsBySession.size,
-      learnerLags: status === undefined ? [] : learnerLags(status, lastZxid, monotonicMs()),
-    }
+    return servingMetricsOf(this.#replica)
+  }
+}
+
+export function servingMetricsOf(replica: ServerReplica): ServingMetrics {
+  const status = replica.engineStatus()
+  return {
+    epoch: status?.name === 'standalone' ? undefined : status?.epoch,
+    globalSessionCount: replica.tree.timeoutMsBySession.size,
+    learnerLags: status === undefined ? [] : learnerLags(status, replica.lastZxid, monotonicMs()),
   }
 }
 

@@ -232,7 +232,13 @@ export class GroupServer {
   #reportFigures(): void {
     const { replica } = this.#driver
     const { config } = this.#setup
-    const figures = groupFiguresOf({ replica, meters: this.#meters, terms: this.#terms, config })
+    const figures = groupFiguresOf({
+      replica,
+      isRoot: false,
+      meters: this.#meters,
+      terms: this.#terms,
+      config,
+    })
     this.#owner.report({ type: 'figures', figures, digests: this.#digests.take() })
   }
 

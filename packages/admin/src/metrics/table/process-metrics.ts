@@ -1,49 +1,39 @@
 /** Metrics of the Node.js process. */
 import { getHeapStatistics } from 'node:v8'
 import { ifReadable } from '@quorate/protocol/internal'
-import { counter, gauge, type MetricGroup, secondsOf } from '../metric.ts'
+import { counter, gauge, secondsOf } from '@quorate/replica/internal'
+import type { Metric } from '../metric.ts'
 
-export const processMetrics: MetricGroup = {
-  title: 'Process',
-  intro:
-    'The `process_` metrics are those of every Prometheus client library. File descriptors are reported on Linux.',
-  metrics: [
-    counter('process_cpu_seconds_total', 'User and system CPU time of all threads.', () => {
-      const { user, system } = process.cpuUsage()
-      return (user + system) / 1_000_000
-    }),
-    gauge('process_start_time_seconds', 'When the process started, in seconds since 1970.', () =>
-      secondsOf(performance.timeOrigin),
-    ),
-    gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes),
-    gauge('process_open_fds', 'Open file descriptors.', (reading) =>
-      reading.figure('open_file_descriptor_count'),
-    ),
-    gauge('process_max_fds', 'The limit on open file descriptors.', (reading) =>
-      reading.figure('max_file_descriptor_count'),
-    ),
-    counter(
-      'quorate_event_loop_busy_seconds_total',
-      'Time that the main thread has spent working. At a rate of 1, the server is saturated.',
-      () => secondsOf(performance.eventLoopUtilization().active),
-    ),
-    gauge(
-      'quorate_heap_used_bytes',
-      'JavaScript heap in use.',
-      () => getHeapStatistics().used_heap_size,
-    ),
-    gauge(
-      'quorate_heap_limit_bytes',
-      'The limit of the JavaScript heap.',
-      () => getHeapStatistics().heap_size_limit,
-    ),
-    gauge(
-      'quorate_external_memory_bytes',
-      'Buffers outside the JavaScript heap.',
-      () => getHeapStatistics().external_memory,
-    ),
-  ],
-}
+export const processMetrics: readonly Metric[] = [
+  counter('process_cpu_seconds_total', 'User and system CPU time of all threads.', () => {
+    const { user, system } = process.cpuUsage()
+    return (user + system) / 1_000_000
+  }),
+  gauge('process_start_time_seconds', 'When the process started, in seconds since 1970.', () =>
+    secondsOf(performance.timeOrigin),
+  ),
+  gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes),
+  counter(
+    'quorate_event_loop_busy_seconds_total',
+    'Time that the main thread has spent working. At a rate of 1, the server is saturated.',
+    () => secondsOf(performance.eventLoopUtilization().active),
+  ),
+  gauge(
+    'quorate_heap_used_bytes',
+    'JavaScript heap in use.',
+    () => getHeapStatistics().used_heap_size,
+  ),
+  gauge(
+    'quorate_heap_limit_bytes',
+    'The limit of the JavaScript heap.',
+    () => getHeapStatistics().heap_size_limit,
+  ),
+  gauge(
+    'quorate_external_memory_bytes',
+    'Buffers outside the JavaScript heap.',
+    () => getHeapStatistics().external_memory,
+  ),
+]
 
 function residentBytes(): number | undefined {
   // On Linux this reads a file, which fails when the process has run out of descriptors.

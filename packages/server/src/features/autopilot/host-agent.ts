@@ -101,7 +101,7 @@ export function hostLoadAgent(host: LoadHost): LoadAgent {
       nowMs: monotonicMs(),
       busyMs: performance.eventLoopUtilization().active,
       readCount: replica.inspection.requestLatencies().read.count,
-      txnCount: replica.inspection.counters()['commit_count'] ?? 0,
+      txnCount: replica.inspection.appliedCount,
     }),
     clients: () => ({
       connections: shedding.clientCount,
