@@ -14,16 +14,24 @@ import { typeChanges } from './type-changes.ts'
 /** The class is exported only as a type, so no program can call its constructor. */
 const takenItem = 'TakenItem(lock) has another type'
 
+/** The constructor is private. Programs call `Server.start`. */
+const privateConstructor = [
+  'Server takes fewer arguments',
+  'Server(lock) has another type',
+  'Server(options) has another type',
+  'Server(security) has another type',
+]
+
 /** No change is accepted for a release without an entry. */
 const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly string[]>>> = {
   '0.5.0': [
     takenItem,
+    ...privateConstructor,
     // These types are not exported. They describe what one part of a server passes to another.
     'ConnectionHost.backlogGrew is missing',
     'ConnectionHost.requestTurnEnd is required',
     'ConnectionHost.scheduleFlush is missing',
     'DeferredRequest.isOverLimit is missing',
-    'OptionalModules.Backups is missing',
     'SharedResources.admission is missing',
     'SharedResources.buffers is missing',
     'SharedResources.front is required',
@@ -41,6 +49,7 @@ const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly strin
   ],
   '0.6.0': [
     takenItem,
+    ...privateConstructor,
     // An index signature covers it, as `typed-program.ts` shows.
     'Calls.readSubtreeHistory is missing',
     // Programs for 0.5.0 leave these out, and no function returns this type.
@@ -53,9 +62,10 @@ const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly strin
     'Reading.access.recordingSinceMs is required',
     'Reading.access.usesKerberos is required',
   ],
-  '0.7.0': [takenItem],
+  '0.7.0': [takenItem, ...privateConstructor],
   '0.8.0': [
     takenItem,
+    ...privateConstructor,
     // Only the unsupported `tracer` members reach this type. Traces must not contain session IDs.
     'TracedClient.remotePort is required',
     'TracedClient.sessionId is missing',

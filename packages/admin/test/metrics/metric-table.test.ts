@@ -12,7 +12,7 @@ it('gives each metric a valid name of its own in /metrics and in mntr', () => {
   const names = metricTable.map(({ name }) => name)
   for (const name of names) assert.match(name, /^[a-z][a-z0-9_]*$/)
   assert.deepEqual(repeated(names), [])
-  const declared = [viewMetrics, coreMetrics, featureMetrics].flatMap((it) => it.declarations)
+  const declared = [viewMetrics, coreMetrics, featureMetrics].flatMap((set) => set.declarations)
   assert.deepEqual(repeated(declared.map(mntrNameOf)), [])
 })
 

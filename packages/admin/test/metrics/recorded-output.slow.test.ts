@@ -54,7 +54,7 @@ async function openApiLines({ adminUrl }: Monitored): Promise<string[]> {
     Record<string, object>
   >
   return Object.entries({ ...paths, ...components }).flatMap(([parent, children]) =>
-    Object.entries(children).map(([name, it]) => `OpenAPI ${parent} ${name} ${digestOf(it)}`),
+    Object.entries(children).map(([name, part]) => `OpenAPI ${parent} ${name} ${digestOf(part)}`),
   )
 }
 
@@ -65,7 +65,7 @@ async function outputOf(server: Monitored): Promise<string[]> {
 
 function record(kind: string, lines: ReadonlySet<string>): void {
   for (const line of new Set([...Object.keys(recorded), ...lines])) {
-    const others = recorded[line]?.split(' ').filter((it) => it !== kind) ?? []
+    const others = recorded[line]?.split(' ').filter((other) => other !== kind) ?? []
     recorded[line] = [...others, ...(lines.has(line) ? [kind] : [])].toSorted().join(' ')
     if (recorded[line] === '') delete recorded[line]
   }
@@ -78,7 +78,7 @@ async function checkOutput(kind: string, read: () => Promise<Iterable<string>>):
     await delay(settleMs)
     record(kind, new Set(await read()))
   }
-  const expected = Object.keys(recorded).filter((line) => recorded[line]!.split(' ').includes(kind))
+  const expected = Object.keys(recorded).filter((line) => recorded[line].split(' ').includes(kind))
   assert.ok(expected.length > 20, `the output of a ${kind} server is recorded`)
   const endMs = performance.now() + 3 * settleMs
   let missing = expected

@@ -80,7 +80,7 @@ export interface CreateArguments {
 }
 
 /** The hooks that track the watch that a request sets or removes. */
-export type WatchKeeper = Pick<Operation<unknown>, 'answered' | 'ended' | 'watch'>
+export type WatchHooks = Pick<Operation<unknown>, 'answered' | 'ended' | 'watch'>
 
 const empty: Codec<void> = { encode() {}, decode() {} }
 
@@ -135,13 +135,9 @@ export function checkedVersion({ client: path }: NodePath, version: number): num
   throw new ZooKeeperError('BadArguments', { path, message })
 }
 
-export function exists(
-  path: NodePath,
-  watch: boolean,
-  keeper?: WatchKeeper,
-): Operation<Stat | null> {
+export function exists(path: NodePath, watch: boolean, hooks?: WatchHooks): Operation<Stat | null> {
   return {
-    ...read(OpCode.exists, path, [pathWatchRequest, { path: path.server, watch }], stat, keeper),
+    ...read(OpCode.exists, path, [pathWatchRequest, { path: path.server, watch }], stat, hooks),
     answerOf: (code) => (code === 'NoNode' ? { value: null } : undefined),
   }
 }
@@ -149,10 +145,10 @@ export function exists(
 export function getData(
   path: NodePath,
   watch: boolean,
-  keeper?: WatchKeeper,
+  hooks?: WatchHooks,
 ): Operation<Decoded<typeof getDataResponse>> {
   const request = [pathWatchRequest, { path: path.server, watch }] as const
-  return read(OpCode.getData, path, request, getDataResponse, keeper)
+  return read(OpCode.getData, path, request, getDataResponse, hooks)
 }
 
 /** Like {@link getData}, but skips the Stat, which is most of the decoding cost for a small value. */
@@ -160,11 +156,11 @@ export function getValue<T>(
   path: NodePath,
   watch: boolean,
   decode: (data: Uint8Array | null) => T,
-  keeper?: WatchKeeper,
+  hooks?: WatchHooks,
 ): Operation<T> {
   const request = [pathWatchRequest, { path: path.server, watch }] as const
   const value = { decode: (reader: JuteReader) => decode(reader.readBuffer()) }
-  return read(OpCode.getData, path, request, value, keeper)
+  return read(OpCode.getData, path, request, value, hooks)
 }
 
 export function setData(path: NodePath, data: Uint8Array | null, version: number): Operation<Stat> {
@@ -175,19 +171,19 @@ export function setData(path: NodePath, data: Uint8Array | null, version: number
 export function getChildren(
   path: NodePath,
   watch: boolean,
-  keeper?: WatchKeeper,
+  hooks?: WatchHooks,
 ): Operation<readonly string[]> {
   const request = [pathWatchRequest, { path: path.server, watch }] as const
-  return read(OpCode.getChildren, path, request, children, keeper)
+  return read(OpCode.getChildren, path, request, children, hooks)
 }
 
 export function getChildrenWithStat(
   path: NodePath,
   watch: boolean,
-  keeper?: WatchKeeper,
+  hooks?: WatchHooks,
 ): Operation<Decoded<typeof getChildren2Response>> {
   const request = [pathWatchRequest, { path: path.server, watch }] as const
-  return read(OpCode.getChildren2, path, request, getChildren2Response, keeper)
+  return read(OpCode.getChildren2, path, request, getChildren2Response, hooks)
 }
 
 export function getLazyChildren(path: NodePath, platform: Platform): Operation<LazyChildren> {
@@ -284,23 +280,19 @@ export function partitionAdmin(text: string): Operation<string> {
   return read(OpCode.partitionAdmin, undefined, [pathRecord, { path: text }], pathOf(pathRecord))
 }
 
-export function addWatch(
-  path: NodePath,
-  isRecursive: boolean,
-  keeper: WatchKeeper,
-): Operation<void> {
+export function addWatch(path: NodePath, isRecursive: boolean, hooks: WatchHooks): Operation<void> {
   const mode = isRecursive ? AddWatchMode.persistentRecursive : AddWatchMode.persistent
   const request = [addWatchRequest, { path: path.server, mode }] as const
-  return read(OpCode.addWatch, path, request, empty, keeper)
+  return read(OpCode.addWatch, path, request, empty, hooks)
 }
 
 export function removeWatches(
   path: NodePath,
   type: WatcherType,
-  keeper: WatchKeeper,
+  hooks: WatchHooks,
 ): Operation<void> {
   const request = [watchTypeRequest, { path: path.server, type }] as const
-  return read(OpCode.removeWatches, path, request, empty, keeper)
+  return read(OpCode.removeWatches, path, request, empty, hooks)
 }
 
 export function checkWatches(path: NodePath, type: WatcherType): Operation<void> {
@@ -367,10 +359,10 @@ function read<R, T>(
   path: NodePath | undefined,
   request: readonly [Codec<R>, R],
   response: Decoder<T>,
-  keeper?: WatchKeeper,
+  hooks?: WatchHooks,
 ): Operation<T> {
   const base = operation(type, path, request, response)
-  return keeper === undefined ? base : { ...base, ...keeper }
+  return hooks === undefined ? base : { ...base, ...hooks }
 }
 
 function operation<R, T>(

@@ -23,8 +23,8 @@ export function readMembership(
   options: WatchOptions,
 ): Promise<Membership> {
   return caller.call(options, () => {
-    const keeper = watches.ofRead('data', configPath, options)
-    return membershipOf(operations.getData(configPath, isWatched(options), keeper))
+    const hooks = watches.ofRead('data', configPath, options)
+    return membershipOf(operations.getData(configPath, isWatched(options), hooks))
   })
 }
 

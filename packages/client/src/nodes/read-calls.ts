@@ -36,18 +36,18 @@ export class ReadCalls {
   get<V>(path: string, options: ValueOptions): Promise<V> {
     return this.#caller.read(options, () => {
       const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofRead('data', node, options)
+      const hooks = this.#watchCalls.ofRead('data', node, options)
       const decode = (data: Uint8Array | null): V =>
         this.#codecs.decode(path, data, options.codec) as V
-      return operations.getValue(node, isWatched(options), decode, keeper)
+      return operations.getValue(node, isWatched(options), decode, hooks)
     })
   }
 
   getWithStat<V>(path: string, options: ValueOptions): Promise<ValueWithStat<V>> {
     return this.#caller.read(options, () => {
       const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofRead('data', node, options)
-      return withResult(operations.getData(node, isWatched(options), keeper), ({ data, stat }) => ({
+      const hooks = this.#watchCalls.ofRead('data', node, options)
+      return withResult(operations.getData(node, isWatched(options), hooks), ({ data, stat }) => ({
         value: this.#codecs.decode(path, data, options.codec) as V,
         stat,
       }))
@@ -57,16 +57,16 @@ export class ReadCalls {
   exists(path: string, options: WatchOptions): Promise<Stat | null> {
     return this.#caller.read(options, () => {
       const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofExists(node, options)
-      return operations.exists(node, isWatched(options), keeper)
+      const hooks = this.#watchCalls.ofExists(node, options)
+      return operations.exists(node, isWatched(options), hooks)
     })
   }
 
   children(path: string, options: WatchOptions): Promise<readonly string[]> {
     return this.#caller.read(options, () => {
       const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofRead('child', node, options)
-      return operations.getChildren(node, isWatched(options), keeper)
+      const hooks = this.#watchCalls.ofRead('child', node, options)
+      return operations.getChildren(node, isWatched(options), hooks)
     })
   }
 
@@ -76,8 +76,8 @@ export class ReadCalls {
   ): Promise<{ readonly children: readonly string[]; readonly stat: Stat }> {
     return this.#caller.read(options, () => {
       const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofRead('child', node, options)
-      return operations.getChildrenWithStat(node, isWatched(options), keeper)
+      const hooks = this.#watchCalls.ofRead('child', node, options)
+      return operations.getChildrenWithStat(node, isWatched(options), hooks)
     })
   }
 

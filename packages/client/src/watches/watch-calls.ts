@@ -55,19 +55,19 @@ export class WatchCalls implements WatchingView {
     kind: OneShotKind,
     node: NodePath,
     options: WatchOptions,
-  ): operations.WatchKeeper | undefined {
+  ): operations.WatchHooks | undefined {
     const listener = listenerOf(options)
     if (listener === undefined) return undefined
-    return this.#keeper(kind, node, (err) => {
+    return this.#hooksOf(kind, node, (err) => {
       if (err === 0) this.#add(kind, node, listener)
     })
   }
 
   /** Like {@link ofRead}, but `exists` also watches for the creation of a missing node. */
-  ofExists(node: NodePath, options: WatchOptions): operations.WatchKeeper | undefined {
+  ofExists(node: NodePath, options: WatchOptions): operations.WatchHooks | undefined {
     const listener = listenerOf(options)
     if (listener === undefined) return undefined
-    return this.#keeper('data', node, (err) => {
+    return this.#hooksOf('data', node, (err) => {
       if (err === 0) this.#add('data', node, listener)
       else if (errorName(err) === 'NoNode') this.#add('exist', node, listener)
     })
@@ -186,18 +186,18 @@ export class WatchCalls implements WatchingView {
   }
 
   #addWatch(node: NodePath, kind: PersistentKind, listener: ChangeListener): Operation<void> {
-    const keeper = this.#keeper(kind, node, (err) => {
+    const hooks = this.#hooksOf(kind, node, (err) => {
       if (err === 0) this.#add(kind, node, listener)
     })
-    return operations.addWatch(node, kind === 'persistentRecursive', keeper)
+    return operations.addWatch(node, kind === 'persistentRecursive', hooks)
   }
 
   /** Marks the watch as wanted until the reply arrives, so that other listeners do not remove it meanwhile. */
-  #keeper(
+  #hooksOf(
     kind: WatchKind,
     node: NodePath,
     answered: (err: number) => void,
-  ): operations.WatchKeeper {
+  ): operations.WatchHooks {
     const { type } = registries[kind]
     const ended = this.#caller.shared.watches.expect(type, node.server)
     return { answered, ended, watch: { action: 'set', type, path: node.server } }

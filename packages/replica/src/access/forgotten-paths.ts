@@ -19,8 +19,8 @@ export interface ForgottenPath extends HistoryCut {
 export type ForgottenList = readonly ForgottenPath[] | 'unreadable'
 
 export type ForgetClient = AdmittedConnection & { readonly flow: { readonly isClosed: boolean } }
-/** Answers `OpCode.forgetHistory` at once, without entering the replica. Undefined means that the server cannot forget. */
-export type ForgetHandler = (client: ForgetClient, path: string) => ForgetReply | undefined
+/** Answers `OpCode.forgetHistory` at once, without entering the replica. */
+export type ForgetHandler = (client: ForgetClient, path: string) => ForgetReply
 
 const isEntry = ({ path, zxids, timeMs }: ForgottenPath): boolean =>
   path.startsWith('/') && [timeMs, ...Object.values(zxids)].every(Number.isInteger)

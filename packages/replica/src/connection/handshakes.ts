@@ -1,5 +1,5 @@
 /** Carries out what {@link ConnectHandler} decides about a connection's first frame: a new session, a reconnection or a refusal. */
-import { type SessionId, SessionRefusal } from '@quorate/protocol'
+import { OpCode, type SessionId, SessionRefusal } from '@quorate/protocol'
 import type { Logins } from '../access/logins.ts'
 import type { ReplicaStats } from '../monitoring/replica-stats.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
@@ -45,9 +45,10 @@ export class Handshakes {
     if (outcome.type === 'close') this.#host.drop(connection, 'CONNECT_REFUSED', outcome.reason)
     else if (outcome.type === 'refuse') this.#refuse(connection, SessionRefusal.wrongPassword)
     else if (!this.#host.logins.dropIfRevoked(connection)) {
-      if (outcome.type === 'create')
+      if (outcome.type === 'create') {
+        this.#stats.front.operations.record(OpCode.createSession)
         this.#host.authority.createSession(connection, outcome.timeoutMs)
-      else {
+      } else {
         this.#stats.counters.connection_revalidate_count++
         // Close the old connection now. Otherwise its later requests could be executed after the session has moved to the new one.
         const before = this.#host.connectionOf(outcome.sessionId)

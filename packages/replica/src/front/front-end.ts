@@ -234,6 +234,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
     connection.lastZxid = zxid
     if (xid >= 0) connection.lastCxid = xid
     if (type === OpCode.createSession) return
+    this.stats.operations.record(type)
     this.admission.replied(connection.admitted, type, connection.takeReplyBytes(), frame)
     if (type === OpCode.auth || type === OpCode.sasl) this.release(connection)
     const isSlow = latencyMs >= this.#threshold.slowRequestMs
@@ -266,6 +267,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
     const lengthBytes = connection.takeReplyBytes()
     const isSmall = lengthBytes < largeBytes && admitted.visitCount === 0
     this.#runCount++
+    this.stats.operations.record(type)
     connection.lastOperation = type
     if (xid >= 0) connection.lastCxid = xid
     this.admission.replied(admitted, type, lengthBytes, isSmall ? undefined : { bytes, start, end })

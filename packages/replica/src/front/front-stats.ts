@@ -12,6 +12,7 @@ import {
   mntrNumbers,
   zeroCounts,
 } from '../monitoring/metric-set.ts'
+import { OperationCounts, operationMetrics } from '../monitoring/operation-counts.ts'
 import { latencyMetrics, RequestLatencies } from '../monitoring/request-latencies.ts'
 
 export class FrontStats {
@@ -27,6 +28,7 @@ export class FrontStats {
   // `reset` leaves these as they are.
 
   readonly requestLatencies: RequestLatencies = new RequestLatencies()
+  readonly operations: OperationCounts = new OperationCounts()
   readonly admissions: AdmissionCounters = zeroCounts(admissionCounts)
   readonly refusals: Refusals = new Refusals()
   /** With events, but without the lengths of the frames. */
@@ -87,6 +89,7 @@ export class FrontStats {
 /** A partitioned server reports those of its gateway. */
 export const frontMetrics: MetricSet<FrontStats> = metricSet([
   latencyMetrics.from((stats) => stats.requestLatencies),
+  operationMetrics.from((stats) => stats.operations),
   countMetrics(admissionCounts).from((stats) => stats.admissions),
   counter('response_bytes', 'Bytes of replies to clients.', (stats) => stats.replyBytes),
   counter('watch_bytes', 'Bytes of watch events sent.', (stats) => stats.eventBytes),

@@ -29,6 +29,13 @@ export class FeatureList {
     return feature.view
   }
 
+  /** A service that every server has. */
+  required<Name extends keyof FeatureServices>(name: Name): NonNullable<FeatureServices[Name]> {
+    const service = this.services[name]
+    assertInvariant(service !== undefined, 'a feature provides the service', name)
+    return service
+  }
+
   opening(): void {
     for (const feature of this.#features) feature.opening?.()
   }

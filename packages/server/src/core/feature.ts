@@ -1,4 +1,4 @@
-/** The seam between a server's core and its features. The core calls a feature only through these interfaces (ADR 87). */
+/** The seam between a server's core and its features. The core calls a feature only through these interfaces (ADR 91). */
 import type { Agent, LoadAgent } from '@quorate/cluster'
 import type { ForgetHandler, Measurements } from '@quorate/replica/internal'
 import type { Questions } from '../ensemble/peer-questions.ts'
@@ -31,7 +31,7 @@ export interface Feature<View = unknown> {
 /** A feature that has a view. */
 export type FeatureWith<View> = Feature<View> & { readonly view: View }
 
-/** What the core asks of features. At most one feature provides each service, and the core works without any of them. */
+/** What the core asks of features. At most one feature provides each service. */
 export interface FeatureServices {
   readonly autopilot?: Agent | undefined
   readonly autoscaling?: LoadAgent | undefined

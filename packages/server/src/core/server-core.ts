@@ -243,7 +243,7 @@ export class ServerCore {
       sessionPasswords: security.sessionKeys?.passwords(),
       audit: security.audit?.record,
       observer: this.observers,
-      forget: (client, path) => features.services.forget?.(client, path),
+      forget: (client, path) => features.required('forget')(client, path),
       memory: this.pressure,
       admitSession: (attempt) => this.clientPort.admitSession(attempt),
       ensembleNameChecked: (outcome) => void this.#meters.counters[`ensemble_auth_${outcome}`]++,
@@ -252,7 +252,7 @@ export class ServerCore {
 
   /** @returns the root group's replica */
   #partition(Partitions: typeof PartitionHost, root: ServerReplicaParts): ServerReplica {
-    const { services } = this.features
+    const { features } = this
     this.#partitions = new Partitions({
       config: this.config,
       settings: this.config.partitions!,
@@ -264,8 +264,8 @@ export class ServerCore {
       machine: this.machine,
       log: this.unlimitedLog,
       driver: () => this.driver,
-      registry: () => services.autopilot?.registry(),
-      isDraining: async (id, voters) => (await services.declinesLeadership?.(id, voters)) ?? false,
+      registry: () => features.services.autopilot?.registry(),
+      isDraining: (id, voters) => features.required('declinesLeadership')(id, voters),
       failed: (error) => this.#fail(error, this.#isRecovered),
     })
     return this.#partitions.node.root
@@ -289,7 +289,7 @@ export class ServerCore {
       ensemble: this.ensemble,
       groups: this.#partitions?.figures,
       log: this.log,
-      notify: (serverId) => this.features.services.reportLag?.(serverId),
+      notify: (serverId) => this.features.required('reportLag')(serverId),
     })
   }
 

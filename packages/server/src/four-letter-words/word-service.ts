@@ -1,6 +1,6 @@
 /** Passes each four-letter word of a running server to the code that answers it. */
 import { type FourLetterWord, isKeeperWord } from '@quorate/config/internal'
-import type { FeatureServices } from '../core/feature.ts'
+import type { FeatureList } from '../core/feature-list.ts'
 import type { ServerInspection } from '../monitoring/server-inspection.ts'
 import { admn } from './admin-word.ts'
 import { answerWord, type WordAnswer } from './answer.ts'
@@ -8,7 +8,7 @@ import { type KeeperWordParts, KeeperWords } from './keeper-words.ts'
 
 export interface WordServiceParts extends Omit<KeeperWordParts, 'transferLeadership'> {
   readonly inspection: ServerInspection
-  readonly features: { readonly services: FeatureServices }
+  readonly features: FeatureList
   readonly bound: { readonly port: number }
   readonly clientPort: { readonly securePort: number | undefined }
 }
@@ -26,11 +26,7 @@ export class WordService {
       snapshots,
       driver,
       log,
-      transferLeadership: async (to) =>
-        (await features.services.transferLeadership?.(to)) ?? {
-          type: 'refused',
-          message: 'This server cannot transfer the leadership.',
-        },
+      transferLeadership: (to) => features.required('transferLeadership')(to),
     })
   }
 

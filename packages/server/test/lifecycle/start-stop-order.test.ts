@@ -70,16 +70,15 @@ function recordSteps(t: TestContext): () => string[] {
     for (const [part, [owner, ...methods]] of Object.entries(table))
       for (const method of methods) {
         const prototype = owner.prototype as unknown as Record<string, Method>
-        const original = prototype[method]!
+        const original = prototype[method]
         const name = `${part}.${method}`
         t.mock.method(prototype, method, function (this: unknown, ...args: unknown[]) {
           record(name, table === duties)
           const result = original.apply(this, args)
           if (name !== 'backups.stop') return result
-          const isPortClosed = (): boolean => seen.has('clientPort.closeAll')
           return (async () => {
             await result
-            while (!isPortClosed()) await delay(5)
+            while (!seen.has('clientPort.closeAll')) await delay(5)
             await delay(20)
             record('the backups have stopped', false)
           })()

@@ -109,6 +109,7 @@ export class ClientOutput {
     this.#answeredCount++
     this.#connection.sentCount++
     const { front } = this.#shared
+    if (request.sessionId === 0n) front.stats.operations.record(OpCode.createSession)
     const answered = { type: OpCode.createSession, xid: 0, receivedAtMs: front.nowMs }
     front.answered(this.#connection, answered, this.#headerZxid)
   }
