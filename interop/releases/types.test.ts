@@ -27,6 +27,9 @@ const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly strin
   '0.5.0': [
     takenItem,
     ...privateConstructor,
+    // These classes have been renamed. They are not exported, and have private fields, so no program can name or make one.
+    'Preparer(quotas) has another type',
+    'ServerDiagnosis.sessions has another type',
     // These types are not exported. They describe what one part of a server passes to another.
     'ConnectionHost.backlogGrew is missing',
     'ConnectionHost.requestTurnEnd is required',
@@ -50,6 +53,9 @@ const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly strin
   '0.6.0': [
     takenItem,
     ...privateConstructor,
+    // This class has been renamed. It is not exported, and has private fields, so no program can name or make one.
+    'ConnectionHost.*.leases has another type',
+    'FrontHost.leases has another type',
     // An index signature covers it, as `typed-program.ts` shows.
     'Calls.readSubtreeHistory is missing',
     // Programs for 0.5.0 leave these out, and no function returns this type.

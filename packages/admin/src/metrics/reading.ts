@@ -2,14 +2,14 @@
 import type { HistogramView } from '@quorate/replica'
 import type { ServerConfig, ServerMetrics, ServerOperations } from '@quorate/server'
 import type { AdminContext } from '../admin-context.ts'
-import type { UnusedReading } from '../compat/unused-reading.ts'
+import { type ReleasedReading, releasedReading } from '../compat/released-reading.ts'
 
 export type MetricsContext = Pick<
   AdminContext,
   'config' | 'operations' | 'httpsExpiresAtMs' | 'eventLoopDelays'
 >
 
-export interface Reading extends UnusedReading {
+export interface Reading extends ReleasedReading {
   readonly config: ServerConfig
   /** Undefined while the server loads its data. */
   readonly inspection: ServerOperations['inspection'] | undefined
@@ -19,12 +19,12 @@ export interface Reading extends UnusedReading {
 }
 
 export function takeReading(context: MetricsContext): Reading {
-  const { inspection, metrics } = context.operations() ?? {}
-  return {
+  const operations = context.operations()
+  return Object.assign(releasedReading(operations), {
     config: context.config,
-    inspection,
-    metrics,
+    inspection: operations?.inspection,
+    metrics: operations?.metrics,
     eventLoopDelays: context.eventLoopDelays(),
     httpsExpiresAtMs: context.httpsExpiresAtMs(),
-  }
+  })
 }

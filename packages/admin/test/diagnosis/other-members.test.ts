@@ -28,13 +28,15 @@ function operationsWith(
   role = 'follower',
 ): ServerOperations {
   return {
-    diagnosis: {
+    inspection: {
       serverId: 1,
       membership: { memberById: new Map([1, 2, 3].map((each) => [each, { id: each }])) },
+      replica: { tree: { timeoutMsBySession: new Map([[id, 1_000]]) } },
+    },
+    diagnosis: {
       events: { leadership: { leaderId: 3 } },
       knownRoles: () => new Map(),
       roles: { roleOf: () => role },
-      replica: { tree: { timeoutMsBySession: new Map([[id, 1_000]]) } },
     },
     loadHistory: { since: () => [sample(Date.now() - 1, 1)] },
     members: { ask: (serverId: number) => Promise.resolve(answers[serverId]) },

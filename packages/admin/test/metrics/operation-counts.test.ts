@@ -12,8 +12,7 @@ const settingsByKind: Record<string, Settings> = {
 for (const [kind, settings] of Object.entries(settingsByKind))
   it(`counts each request once by its operation on a ${kind} server`, async () => {
     await using server = await startAdminServer(settings)
-    // The timeout is too long for a ping during the test.
-    const zk = await server.client({ sessionTimeoutMs: 40_000 })
+    const zk = await server.client()
     await zk.create('/t')
     await zk.create('/t/a', 'value')
     await assert.rejects(zk.create('/t/a'), { code: 'NodeExists' })

@@ -14,16 +14,16 @@ function operationsWith(
   sessions = new Set<bigint>(),
 ): ServerOperations {
   return {
-    diagnosis: {
+    inspection: {
       serverId: 1,
       membership: { memberById: new Set([1, 2, 3, 4]) },
+      replica: { tree: { timeoutMsBySession: sessions } },
+      access: { policy: { zxid: 5, rules: noRules } },
+    },
+    diagnosis: {
       events: { leadership: { leaderId: 1 } },
       knownRoles: () => new Map([[4, 'unreachable']]),
       roles: { roleOf: () => 'follower' },
-      replica: {
-        tree: { timeoutMsBySession: sessions },
-        inspection: { access: { policy: { zxid: 5, rules: noRules } } },
-      },
     },
     members: {
       ask: async (serverId: number, question: MemberQuestion) => answer(serverId, question),
