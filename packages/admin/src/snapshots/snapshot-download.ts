@@ -6,12 +6,8 @@
  */
 import { Readable } from 'node:stream'
 import { formatZxid, type Zxid } from '@quorate/protocol'
-import {
-  callInBackground,
-  openReadable,
-  type ReadableFile,
-  snapshotStream,
-} from '@quorate/server/internal'
+import { callInBackground, openReadable, type ReadableFile } from '@quorate/server/internal'
+import { snapshotStream } from '@quorate/server/internal-tools'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { AdminContext } from '../admin-context.ts'
 import { notServingError } from '../commands/command-reply.ts'

@@ -25,12 +25,8 @@ import {
   ScratchStore,
   SnapshotJob,
 } from '@quorate/server'
-import {
-  blockBytesOf,
-  callInBackground,
-  replyOf,
-  restoredAccessWarnings,
-} from '@quorate/server/internal'
+import { blockBytesOf, callInBackground, replyOf } from '@quorate/server/internal'
+import { restoredAccessWarnings } from '@quorate/server/internal-tools'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'

@@ -1,5 +1,6 @@
 /** An `s3://` location on the command line. */
-import { Bucket, BucketError, bucketUrlRule, parseBucketUrl } from '@quorate/server/internal'
+import { bucketUrlRule, parseBucketUrl } from '@quorate/server/internal'
+import { Bucket, BucketError } from '@quorate/server/internal-tools'
 import { DataToolError } from './data-tool-error.ts'
 
 /** Runs requests for one location. @throws DataToolError BUCKET_URL_INVALID, BUCKET_REQUEST_FAILED */

@@ -7,7 +7,7 @@
  */
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { formatHostPort, formatZxid } from '@quorate/protocol'
-import type { ShadowReplica } from '@quorate/server/internal'
+import type { ShadowReplica } from '@quorate/server/internal-tools'
 import type { Leader, LeaderSearch } from './leader-search.ts'
 import type { Observations } from './observations.ts'
 import { pause } from './pause.ts'

@@ -6,7 +6,7 @@
  */
 import { posix } from 'node:path'
 import { formatHostPort, formatZxid } from '@quorate/protocol'
-import type { ShadowReplica } from '@quorate/server/internal'
+import type { ShadowReplica } from '@quorate/server/internal-tools'
 import type { Tree } from '@quorate/tree'
 import type { Client } from '../connection/tool-session.ts'
 import { pathsOf } from './digest-comparison.ts'

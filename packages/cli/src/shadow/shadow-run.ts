@@ -1,7 +1,7 @@
 /** One run of a shadow: it connects the replica with the comparisons, and runs them side by side. */
 import { counted } from '@quorate/data-tools/reporting'
 import type { LogLine } from '@quorate/server'
-import type { ShadowReplica, ShadowReplicaOptions } from '@quorate/server/internal'
+import type { ShadowReplica, ShadowReplicaOptions } from '@quorate/server/internal-tools'
 import type { Tree } from '@quorate/tree'
 import type { Failure } from '../arguments/command.ts'
 import type { Client } from '../connection/tool-session.ts'

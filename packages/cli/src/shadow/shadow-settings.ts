@@ -10,7 +10,8 @@ import {
   versionDirectory,
 } from '@quorate/log'
 import { readConfigFile, resolveConfig, type ServerConfig } from '@quorate/server'
-import { readTextFile, type ShadowReplicaOptions } from '@quorate/server/internal'
+import { readTextFile } from '@quorate/server/internal'
+import { type ShadowReplicaOptions } from '@quorate/server/internal-tools'
 import { sizeText } from '../traffic/amounts.ts'
 import type { Observations } from './observations.ts'
 import type { ShadowArguments } from './shadow-arguments.ts'

@@ -1,5 +1,5 @@
 /** Looks for nodes that need attention before a migration: once in the whole tree, and then among those that are written. */
-import type { ShadowReplica } from '@quorate/server/internal'
+import type { ShadowReplica } from '@quorate/server/internal-tools'
 import { absent, type Tree } from '@quorate/tree'
 import type { Observations } from './observations.ts'
 
