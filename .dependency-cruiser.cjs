@@ -70,7 +70,7 @@ const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|parti
 const engines = ['standalone', 'zab', 'raft', 'paxos']
 const server = '^packages/server/src'
 // The entry points of the server package and its threads, and the facade for the admin server.
-const serverRoots = `${server}/(index|internal|server|server-operations|partitions/group-worker)\\.ts`
+const serverRoots = `${server}/(index|internal|internal-tools|server|server-operations|partitions/group-worker)\\.ts`
 
 module.exports = {
   forbidden: [
@@ -110,9 +110,10 @@ module.exports = {
       },
     },
     {
-      name: 'feature-does-not-use-the-facade',
+      name: 'core-and-features-do-not-use-the-facade',
       severity: 'error',
-      from: { path: `${server}/(core|features)/` },
+      // The others start a `Server`, or describe a running one.
+      from: { path: server, pathNot: [serverRoots, `${server}/(lifecycle|join|compat)/`] },
       to: { path: serverRoots },
     },
     ...engines.map((engine) => ({

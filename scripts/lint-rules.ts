@@ -16,6 +16,8 @@ interface Rule {
   create(context: RuleContext): object
 }
 
+const assertionTypes = new Set(['TSAsExpression', 'TSSatisfiesExpression', 'TSNonNullExpression'])
+
 /** Rejects `const [a, b] = [x, y]` and `[a, b] = [x, y]`. A swap is allowed, and so is taking the elements of a spread. */
 const noPackedVariables: Rule = {
   create(context) {
@@ -39,8 +41,7 @@ const noPackedVariables: Rule = {
 }
 
 function withoutAssertion(node: SyntaxNode): SyntaxNode {
-  const isAssertion = node.type === 'TSAsExpression' || node.type === 'TSNonNullExpression'
-  return isAssertion ? withoutAssertion(node.expression!) : node
+  return assertionTypes.has(node.type) ? withoutAssertion(node.expression!) : node
 }
 
 const plugin: { readonly meta: object; readonly rules: Readonly<Record<string, Rule>> } = {

@@ -28,7 +28,10 @@ export interface MetricOptions {
   readonly mntr?: string | false
   /** Whether `mntr` prints decimals. Default: it rounds the value down. */
   readonly isFraction?: boolean
-  /** For a metric of a replica: how a partitioned server combines its groups. `root` reports only the root group. Default `sum`. */
+  /**
+   * For a metric of each replica, which must be a counter or gauge without labels: how a partitioned server combines its groups. `root`
+   * reports only the root group, and `max` and `min` are for gauges. Default `sum`.
+   */
   readonly overGroups?: 'sum' | 'max' | 'min' | 'root'
   /** What `/metrics` reports before the server has started. Default: nothing. */
   readonly whileLoading?: number
@@ -151,18 +154,24 @@ export function mntrNameOf({ name, type, mntr }: MetricDeclaration): string | un
   return mntr ?? (name.startsWith('quorate_') ? name.replace(/_total$/, '') : name)
 }
 
-/** The counters and gauges that `mntr` prints, by their names there. */
-export function* mntrNumbers(
-  measurements: Iterable<readonly [MetricDeclaration, MetricValue]>,
-): Iterable<readonly [name: string, value: number]> {
-  for (const [declaration, value] of measurements) {
-    const name = mntrNameOf(declaration)
-    if (name === undefined) continue
-    if (typeof value === 'number') yield [name, value]
-    else if (Array.isArray(value))
-      for (const [labels, sample] of value)
-        if (typeof sample === 'number') yield [[name, ...Object.values(labels)].join('_'), sample]
-  }
+/** The samples of a metric, by their names in `mntr`. There are none if `mntr` leaves the metric out. */
+export function* mntrSamples(
+  declaration: MetricDeclaration,
+  value: MetricValue,
+): Iterable<readonly [name: string, sample: number | Totals]> {
+  const name = mntrNameOf(declaration)
+  if (name === undefined) return
+  // A histogram has no name there.
+  const samples = value as Samples<number | Totals>
+  for (const [labels, sample] of Array.isArray(samples) ? samples : [[{}, samples] as const])
+    if (sample !== undefined) yield [[name, ...Object.values(labels)].join('_'), sample]
+}
+
+/** The counters and gauges, by their names in `mntr`. */
+export function* mntrNumbers(measurements: Measurements): Iterable<readonly [string, number]> {
+  for (const [declaration, value] of measurements)
+    for (const [name, sample] of mntrSamples(declaration, value))
+      if (typeof sample === 'number') yield [name, sample]
 }
 
 export function secondsOf(milliseconds: Measured<number>): Measured<number> {

@@ -1,17 +1,15 @@
 /** Formats measured metrics as the values of `mntr`. */
-import { type Measurements, mntrNameOf, mntrNumbers, type Totals } from '@quorate/replica/internal'
+import { type Measurements, mntrSamples, type Totals } from '@quorate/replica/internal'
 import { javaAverage } from './java-text.ts'
 
 type MntrValue = readonly [name: string, value: string | number]
 
 export function* mntrValuesOf(measurements: Measurements): Iterable<MntrValue> {
-  for (const measurement of measurements) {
-    const [declaration, value] = measurement
-    const name = mntrNameOf(declaration)
-    if (name !== undefined && declaration.type === 'summary')
-      yield* summaryValues(name, value as Totals)
+  for (const [declaration, value] of measurements) {
     const format = declaration.isFraction === true ? javaAverage : Math.floor
-    for (const [key, number] of mntrNumbers([measurement])) yield [key, format(number)]
+    for (const [name, sample] of mntrSamples(declaration, value))
+      if (typeof sample === 'number') yield [name, format(sample)]
+      else yield* summaryValues(name, sample)
   }
 }
 

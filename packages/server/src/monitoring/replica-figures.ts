@@ -65,6 +65,16 @@ const ofEachReplica: MetricSet<MeasuredReplica> = metricSet([
   ),
 ])
 
+// A wrong declaration fails every test at once, instead of a running server's first `mntr`.
+for (const { name, type, labels, overGroups } of ofEachReplica.declarations) {
+  const isExtreme = overGroups === 'max' || overGroups === 'min'
+  assertInvariant(
+    labels === undefined && (type === 'gauge' || (type === 'counter' && !isExtreme)),
+    'a metric of each replica is a gauge, or a counter without max or min, and has no labels',
+    name,
+  )
+}
+
 const declarationByKey = new Map(ofEachReplica.declarations.map((it) => [keyOf(it), it]))
 
 /** The metrics of the replicas, read from the figures of one or from their sum. */
@@ -105,12 +115,7 @@ export function figuresOf(measured: MeasuredReplica): ReplicaFigures {
   const counters: Record<string, number> = {}
   const gauges: Record<string, number> = {}
   for (const [declaration, value] of ofEachReplica.measure(measured)) {
-    assertInvariant(
-      typeof value === 'number',
-      'a metric of each replica is one number',
-      declaration.name,
-    )
-    if (declaration.overGroups === 'root' && !isRoot) continue
+    if (typeof value !== 'number' || (declaration.overGroups === 'root' && !isRoot)) continue
     const figures = declaration.type === 'counter' ? counters : gauges
     figures[keyOf(declaration)] = value
   }

@@ -30,7 +30,7 @@ function valueOf(declaration: MetricDeclaration, reading: Reading): MetricValue 
   if (value === undefined || !isFromZooKeeper(declaration)) return value
   // Apache ZooKeeper has gauges only while it serves, and sums whole milliseconds.
   if (declaration.type === 'gauge' && !inspection.isServing) return undefined
-  if (declaration.type !== 'summary') return value
+  if (declaration.type !== 'summary' || Array.isArray(value)) return value
   const { count, sum } = value as Totals
   return { count, sum: Math.round(sum) }
 }

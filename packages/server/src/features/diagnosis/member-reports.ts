@@ -28,7 +28,12 @@ import type { LoadSamples, LoadSample } from './load-samples.ts'
 import type { RolePeriod } from './role-periods.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
 import { lastConnectionOf } from './session-records.ts'
-import { countWatches, isWatchCountsQuestion, type WatchCountsQuestion } from './watch-counts.ts'
+import {
+  countWatches,
+  isWatchCountsQuestion,
+  type WatchCounts,
+  type WatchCountsQuestion,
+} from './watch-counts.ts'
 
 /** Session IDs are decimal text. */
 export type MemberQuestion =
@@ -72,8 +77,13 @@ interface MemberAnswers {
     readonly risks: readonly string[] | undefined
     readonly undoFromMsByGroup?: Readonly<Record<string, number>> | null | undefined
   }
+  readonly 'watch-counts': WatchCounts
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
   readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
+  readonly traffic: TrafficReport
+  readonly refusals: RefusalReport
+  readonly forgotten: ForgetReport
+  readonly lagging: Record<string, never>
   readonly 'access-review': {
     readonly reviewedZxid: number
     /** Missing up to 0.7.0, which ignores the starts of grants. */
@@ -209,8 +219,9 @@ export class MemberReports {
   }
 
   /** @deprecated Use {@link reply}. This one does not know the question that takes several event-loop iterations. */
-  answer(question: unknown): object | undefined {
-    return answerFrom({ ...this.questions, 'access-survey': () => undefined }, question)
+  answer(question: unknown): MemberAnswers[keyof MemberAnswers] | undefined {
+    const immediate = { ...this.questions, 'access-survey': () => undefined }
+    return answerFrom(immediate, question) as MemberAnswers[keyof MemberAnswers] | undefined
   }
 
   async #poll(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {
