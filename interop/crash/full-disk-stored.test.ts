@@ -1,8 +1,12 @@
 /** RocksDB storage on a small disk. The log is on another disk, so it is the store whose write fails. */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
+import { RocksDirectory } from '@quorate/server'
+import { WriteBatch } from '@quorate/tree'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { SmallDisk } from '../../harness/small-disk.ts'
@@ -43,3 +47,25 @@ test(
     }
   },
 )
+
+// These batches arrive faster than they are flushed, as they do while a snapshot is installed.
+for (const freeMb of [3, 5, 8])
+  test(
+    `a store that waits for a flush reports a disk with ${freeMb} MiB as full`,
+    { timeout: 30_000 },
+    async () => {
+      const dataDir = scratchDirectory('small-store')
+      using disk = new SmallDisk(dataDir, 64)
+      disk.occupy(disk.freeMb - freeMb)
+      const directory = new RocksDirectory({ dataDir, budgetBytes: 16 * 1_048_576 })
+      const store = directory.create()
+      const batch = new WriteBatch()
+      batch.put(Buffer.from('key'), randomBytes(1_200_000))
+      let error: NodeJS.ErrnoException | undefined
+      for (let count = 0; count < 100 && error === undefined; count++)
+        error = await new Promise((resolve) => store.write(batch, { isDurable: false }, resolve))
+      disk.free()
+      directory.close()
+      assert.equal(error?.code, 'ENOSPC')
+    },
+  )

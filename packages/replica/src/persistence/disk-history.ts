@@ -107,7 +107,7 @@ export class DiskHistory
     )
     const expectedZxids = this.#guard.mark.epochEnds
     this.#directories = { disk, platform, ...folders, places, expectedZxids }
-    this.#manager = this.#newKeeper()
+    this.#manager = this.#newManager()
     this.#installer = this.#newInstaller()
     this.#noTree = new Tree(options.treeOptions)
     this.#noTree.createSystemNodes()
@@ -444,7 +444,7 @@ export class DiskHistory
     })
   }
 
-  #newKeeper(): TreeManager {
+  #newManager(): TreeManager {
     const { store } = this.#options
     if (store === undefined || store.migratesToMemory === true)
       return new MemoryTreeManager(this.#options, this.#directories)

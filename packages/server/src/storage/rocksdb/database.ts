@@ -33,6 +33,9 @@ export const flushAtOnce: FlushOptions = { allowWriteStall: true }
 /** The binding's defaults make a scan of uncached files several times slower. */
 const plainReadAhead = { asyncIO: false, adaptiveReadahead: false, autoReadaheadSize: false }
 
+/** One write buffer takes the writes while the others are flushed. */
+export const writeBufferCount = 3
+
 const warningLevel = 2
 
 /** RocksDB reports system errors only as text. */
@@ -59,7 +62,7 @@ export function createDatabase(path: string, options: DatabaseOptions): NativeDa
       // The transaction log is the only write-ahead log.
       disableWAL: true,
       writeBufferSize: options.writeBufferBytes,
-      maxWriteBufferNumber: 3,
+      maxWriteBufferNumber: writeBufferCount,
       // By default, flushed write buffers stay in memory to detect conflicts between writers. There is only one writer.
       maxWriteBufferSizeToMaintain: 1,
       maxOpenFiles: options.openFilesMax ?? 0,

@@ -25,6 +25,7 @@ import {
   scanRange,
   storeError,
   withStoreErrors,
+  writeBufferCount,
 } from './database.ts'
 import { claimBlockCache, type MemoryShares, releaseBlockCache } from './memory-shares.ts'
 import { ReadQueue } from './read-queue.ts'
@@ -96,6 +97,7 @@ export class RocksStore implements KeyValueStore {
 
   write(batch: WriteBatch, { isDurable }: StoreWriteOptions, done: StoreDone): void {
     this.#runExclusively(done, async () => {
+      if (this.#mayLackWriteBuffer) await this.#flush()
       this.#hasUnflushedWrites = true
       await this.#commit(batch)
       if (isDurable) await this.#flush()
@@ -182,6 +184,16 @@ export class RocksStore implements KeyValueStore {
     await this.#flush()
     await this.#run(() => this.#database.createCheckpoint(path))
     this.#requireOpen()
+  }
+
+  /**
+   * Whether the next commit may have to wait for a free write buffer. If the flush that it waits for finds the disk full, RocksDB blocks
+   * the commit until there is space, and reports nothing. A caller that waits for the flush itself gets the error.
+   */
+  get #mayLackWriteBuffer(): boolean {
+    if (this.#property('num-immutable-mem-table') < writeBufferCount - 1) return false
+    // RocksDB counts a buffer as full somewhat before it has reached its size.
+    return this.#property('cur-size-active-mem-table') >= this.#parts.shares.writeBufferBytes / 2
   }
 
   async #commit(batch: WriteBatch): Promise<void> {
