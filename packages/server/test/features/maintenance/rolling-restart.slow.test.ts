@@ -4,6 +4,7 @@ import { describe, it, type TestContext } from 'node:test'
 import { consensusNames } from '@quorate/consensus'
 import { freePorts } from '../../../../../harness/ports.ts'
 import { until } from '../../../../../harness/wait.ts'
+import { PeerQuestions } from '../../../src/ensemble/peer-questions.ts'
 import type { RunningServer } from '../../../src/lifecycle/running-server.ts'
 import { thisMachine } from '../../../src/machine.ts'
 import type { PartitionHost } from '../../../src/partitions/partition-host.ts'
@@ -126,7 +127,9 @@ describe('in a partitioned ensemble', { timeout: 180_000 }, () => {
     const leader = await ensemble.leader()
     const drained = ensemble.ids.find((id) => id !== leader)!
     const { maintenance } = ensemble.server(drained).operations!
-    const asked = t.mock.method(maintenance, 'answer')
+    const asked = t.mock.method(PeerQuestions.prototype, 'ask')
+    const questionCount = (): number =>
+      asked.mock.calls.filter(({ arguments: [serverId] }) => serverId === drained).length
     const log = ensemble.log(drained)
     const leadsSince = (from: number): boolean =>
       log.lines
@@ -137,9 +140,9 @@ describe('in a partitioned ensemble', { timeout: 180_000 }, () => {
     await maintenance.drain({ force: true })
     await until(() => maintenance.status.state === 'drained')
     const from = log.lines.length
-    const askedCount = asked.mock.callCount()
+    const askedCount = questionCount()
     // Two servers lead three groups, so each round of the balancer picks the drained server, and asks it.
-    await until(() => asked.mock.callCount() >= askedCount + 3)
+    await until(() => questionCount() >= askedCount + 3)
     assert.equal(leadsSince(from), false)
     maintenance.undoDrain()
     await until(() => leadsSince(from))
