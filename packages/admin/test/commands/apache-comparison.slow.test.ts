@@ -44,6 +44,8 @@ const deliberate: readonly (readonly ['missing' | 'added' | 'changed', string, s
     `non_mtls_(remote|local)_conn_count insecure_admin_count quit_leading_due_to_disloyal_voter unrecoverable_error_count
     large_requests_rejected (snapshot|restore)_(error|rate_limited)_count cnxn_closed_without_zk_server_running`,
   ],
+  // Apache has added these since the recorded release.
+  ['added', 'monitor', 'op_count_.*'],
   // Quorate's own metrics.
   [
     'added',
