@@ -72,6 +72,9 @@ const realByGlobal = Object.fromEntries(
 const mentionsTime = new RegExp(
   `${Object.keys(realByGlobal).join('|')}|Date.now|timers|hrtime|\\.timeout\\(`,
 )
+/** `realTime.performance` has only the members that this pattern excludes. */
+const unredirected =
+  /node:timers[\w/]*|AbortSignal\.timeout|process\.hrtime|(?<=\$realTime\.)performance\.(?!now|eventLoopUtilization|nodeTiming|timeOrigin)\w+/
 const promisesImport =
   /^import (\{(?: set(?:Timeout|Immediate)(?: as \w+)?,?)+ \}) from "node:timers\/promises"/gm
 
@@ -88,7 +91,7 @@ export function withRealTime(file: string, text: string): string {
     promisesImport,
     (_, names: string) => `const ${names.replaceAll(' as ', ': ')} = $realTime.promises`,
   )
-  const [other] = /node:timers[\w/]*|AbortSignal\.timeout|process\.hrtime/.exec(code) ?? []
+  const [other] = unredirected.exec(code) ?? []
   if (other !== undefined)
     throw new Error(
       `${file} uses ${other}, which fake timers can stop. Use the global timers or performance.now().`,

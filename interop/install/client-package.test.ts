@@ -184,6 +184,21 @@ describe('the package for applications', { timeout: 900_000 }, () => {
     symlinkSync(join(repositoryRoot, koffi), join(other.directory, koffi))
     assert.match(await login(), /user: 'alice/)
     assert.match(await login('--no-experimental-require-module'), /user: 'alice/)
+
+    // In a CommonJS bundle, `import.meta` is empty.
+    const entry = readFileSync(join(other.directory, 'login.cjs'), 'utf8').replace(
+      requires,
+      imports,
+    )
+    await build({
+      stdin: { contents: entry, resolveDir: other.directory },
+      outfile: join(other.directory, 'login.cjs'),
+      bundle: true,
+      platform: 'node',
+      format: 'cjs',
+      logLevel: 'error',
+    })
+    assert.match(await login(), /user: 'alice/)
   })
 
   describe('beside the test kit of the quorate package', () => {

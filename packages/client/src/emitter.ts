@@ -1,12 +1,22 @@
+type Listener = (value: never) => void
+
 /** A typed event emitter. */
 export class Emitter<Events extends object> {
-  readonly #listenersByEvent = new Map<keyof Events, Set<(value: never) => void>>()
+  /** For each event, its listeners and the functions that call them. */
+  readonly #listenersByEvent = new Map<keyof Events, Map<Listener, Listener>>()
 
-  /** Returns a function that removes the listener. */
-  on<E extends keyof Events>(event: E, listener: (value: Events[E]) => void): () => void {
+  /**
+   * @param call calls the listener, for example in its own context
+   * @returns a function that removes the listener
+   */
+  on<E extends keyof Events>(
+    event: E,
+    listener: (value: Events[E]) => void,
+    call: (value: Events[E]) => void = listener,
+  ): () => void {
     let listeners = this.#listenersByEvent.get(event)
-    if (listeners === undefined) this.#listenersByEvent.set(event, (listeners = new Set()))
-    listeners.add(listener)
+    if (listeners === undefined) this.#listenersByEvent.set(event, (listeners = new Map()))
+    listeners.set(listener, call)
     return () => listeners.delete(listener)
   }
 
@@ -17,11 +27,8 @@ export class Emitter<Events extends object> {
   emit<E extends keyof Events>(event: E, value: Events[E]): void {
     const listeners = this.#listenersByEvent.get(event)
     if (listeners === undefined) return
-    for (const listener of listeners)
-      defer(() => {
-        // Skip a listener that was removed since the event was emitted.
-        if (listeners.has(listener)) (listener as (value: Events[E]) => void)(value)
-      })
+    // A listener that is removed before its turn is skipped.
+    for (const listener of listeners.keys()) defer(() => listeners.get(listener)?.(value as never))
   }
 }
 

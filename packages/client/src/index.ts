@@ -69,7 +69,7 @@ export type {
   World,
 } from './world.ts'
 export { type OnExpired, ZooKeeper, type ZooKeeperOptions } from './zookeeper.ts'
-export type { ZooKeeperEvents } from './zookeeper.ts'
+export type { ZooKeeperEvents } from './events.ts'
 export {
   type ClientErrorName,
   ZooKeeperError,

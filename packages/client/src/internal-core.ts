@@ -7,7 +7,11 @@ export {
   isSimulated,
   nameOf,
   parentOf,
+  parseJson,
+  withBigintsAsText,
 } from '@quorate/protocol/internal'
+export { callRules } from './arguments/call-options.ts'
+export { checkedOnUse, ofType, oneOf, OptionTable, type Rules } from './arguments/option-check.ts'
 export { callerOf } from './calls/caller.ts'
 export { readSubtreePage } from './changes/undo-calls.ts'
 export { shuffled } from './connection/server-list.ts'

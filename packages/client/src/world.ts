@@ -81,6 +81,8 @@ export interface World {
   readonly tracer?: Tracer
   /** Reports a problem for which the application has no listener. */
   readonly warn?: (error: Error) => void
+  /** Returns a function that calls `listener` in the current asynchronous context, such as that of `AsyncLocalStorage`. */
+  readonly bindContext?: <A, R>(listener: (value: A) => R) => (value: A) => R
   /** The default `id` of locks and elections: `HOST:PID` on Node.js. Without it, they record none. */
   readonly processName?: string
 }

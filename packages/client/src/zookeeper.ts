@@ -11,16 +11,17 @@ import {
   type Stat,
   type Zxid,
 } from '@quorate/protocol'
+import * as optionsOf from './arguments/call-options.ts'
+import { clientOptions, viewOptions } from './arguments/client-options.ts'
+import type { OptionTable } from './arguments/option-check.ts'
 import type { AuthSource } from './auth/credential.ts'
 import type { CallOptions } from './calls/call.ts'
 import { Caller, callerKey } from './calls/caller.ts'
 import type { Rebuild, SessionRenewal } from './session/renewal.ts'
-import type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
-import type { Change } from './watches/change.ts'
+import type { SessionIdentity, SessionState } from './session/session-state.ts'
 import type { ChangeStream, ChangeStreamOptions } from './changes/change-stream.ts'
 import { type HistoryOptions, type NodeHistory, readHistory } from './changes/node-history.ts'
 import { OpenStream } from './changes/open-stream.ts'
-import { checkOptions } from './checked-options.ts'
 import {
   type ChildrenPage,
   type ChildrenPageOptions,
@@ -38,6 +39,7 @@ import {
 import { CreateCalls, type CreatedNode } from './nodes/create-calls.ts'
 import type { LazyChildren } from './nodes/lazy-children.ts'
 import { Emitter } from './emitter.ts'
+import { checkListener, type ZooKeeperEvents } from './events.ts'
 import { type Membership, readMembership, reconfigure } from './nodes/membership-calls.ts'
 import type { ReadRequest, ReadResults } from './nodes/multi-read.ts'
 import { type NodeType, ReadCalls, type ValueWithStat } from './nodes/read-calls.ts'
@@ -97,6 +99,7 @@ export interface ZooKeeperOptions<C extends ClientCodec> extends ClientOptions<C
 
 /** A ZooKeeper client that runs on the transport, clock and random numbers of a {@link World}. It connects on the first call. */
 export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposable {
+  readonly #world: World
   readonly #caller: Caller
   readonly #codecs: PathCodecs
   readonly #creates: CreateCalls
@@ -112,7 +115,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `BadArguments` if the connect string or an option is invalid
    */
   constructor(origin: string | ViewOrigin, options: ZooKeeperOptions<C>, world: World) {
-    checkOptions(options)
+    clientOptions.check(options, 'ZooKeeper', world)
+    this.#world = world
     this.#isView = isViewOrigin(origin)
     const { shared, chroot } = isViewOrigin(origin)
       ? origin
@@ -130,7 +134,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
 
   /** The environment that the client runs in. Recipes use its clock and random numbers. */
   get world(): World {
-    return this.#caller.shared.world
+    return this.#world
   }
 
   /** The ACL of nodes that are created without one. */
@@ -212,17 +216,20 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     return this.#session.openLease(ended, notice)
   }
 
-  /** Adds a listener for an event. @returns a function that removes the listener */
+  /**
+   * Adds a listener for an event. It runs in the asynchronous context of this call. An unknown event causes a warning.
+   * @returns a function that removes the listener
+   */
   on<E extends keyof ZooKeeperEvents>(
     event: E,
     listener: (value: ZooKeeperEvents[E]) => void,
   ): () => void {
+    checkListener(event, listener, this.#world)
+    const untyped = listener as (value: unknown) => void
+    const call = this.#world.bindContext?.(untyped)
     return event === 'change'
-      ? this.#changes.on('change', listener as (value: Change) => void)
-      : this.#caller.shared.events.on(
-          event,
-          listener as (value: StateChange | SessionRenewal | ZooKeeperError) => void,
-        )
+      ? this.#changes.on('change', untyped, call)
+      : this.#caller.shared.events.on(event, untyped, call)
   }
 
   /**
@@ -244,12 +251,16 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `BadArguments` if the path or an option is invalid
    */
   chroot<V extends ClientCodec = 'utf8'>(path: string, options: ViewOptions<V> = {}): ZooKeeper<V> {
-    const { shared, chroot, deadlineMs } = this.#caller
+    viewOptions.check(options, 'chroot', this.#world)
+    const { shared, chroot } = this.#caller
     const origin = { shared, chroot: chroot.below(path) }
-    const own = options.deadlineMs ?? deadlineMs
-    const limits = own === undefined ? {} : { deadlineMs: own }
-    const { defaultAcl = this.defaultAcl } = options
-    return new ZooKeeper<V>(origin, { ...options, ...limits, defaultAcl }, this.world)
+    const { codec, deadlineMs = this.#caller.deadlineMs, defaultAcl = this.defaultAcl } = options
+    const own = {
+      ...(codec !== undefined && { codec }),
+      ...(deadlineMs !== undefined && { deadlineMs }),
+      defaultAcl,
+    }
+    return new ZooKeeper<V>(origin, own, this.world)
   }
 
   /**
@@ -261,6 +272,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * If the request to close does not reach a server, the session expires after its timeout.
    */
   async close(options: CallOptions = {}): Promise<void> {
+    // The client closes despite invalid options, such as the name that a signal handler receives.
+    optionsOf.call.problemOf(options, 'close', this.#world)
     if (!this.#isView) return this.#caller.shared.close(this.#caller.limited(options))
     this.#caller.close()
     for (const stream of this.#streams) void stream.return()
@@ -273,6 +286,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `Closed` if there is no session to hand over
    */
   async handOver(options: CallOptions = {}): Promise<SessionIdentity> {
+    optionsOf.call.check(options, 'handOver', this.#world)
     const identity = await this.#caller.shared.handOver(this.#caller.limited(options))
     if (identity !== undefined && this.state === 'closed') return identity
     throw new ZooKeeperError('Closed', { message: 'There is no session to hand over.' })
@@ -298,7 +312,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     value?: ValueAt<K, P>,
     options: CreateOptions & CodecOption<K> = {},
   ): Promise<string> {
-    return this.#creates.create(path, value, options)
+    return (
+      this.#refusal(optionsOf.create, options, 'create') ??
+      this.#creates.create(path, value, options)
+    )
   }
 
   /** Like {@link create}, but also returns the new node's Stat. */
@@ -307,7 +324,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     value?: ValueAt<K, P>,
     options: CreateOptions & CodecOption<K> = {},
   ): Promise<CreatedNode> {
-    return this.#creates.createWithStat(path, value, options)
+    return (
+      this.#refusal(optionsOf.create, options, 'createWithStat') ??
+      this.#creates.createWithStat(path, value, options)
+    )
   }
 
   /**
@@ -319,7 +339,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     value?: ValueAt<K, P>,
     options: Omit<CreateOptions, 'sequential' | 'protected'> & CodecOption<K> = {},
   ): Promise<boolean> {
-    return this.#creates.createIfAbsent(path, value, options)
+    return (
+      this.#refusal(optionsOf.create, options, 'createIfAbsent') ??
+      this.#creates.createIfAbsent(path, value, options)
+    )
   }
 
   /**
@@ -330,7 +353,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: P,
     options: WatchOptions & CodecOption<K> = {},
   ): Promise<ValueAt<K, P>> {
-    return this.#reads.get(path, options)
+    return this.#refusal(optionsOf.get, options, 'get') ?? this.#reads.get(path, options)
   }
 
   /** Reads a node's value and its Stat. Throws the same errors as {@link get}. */
@@ -338,7 +361,9 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: P,
     options: WatchOptions & CodecOption<K> = {},
   ): Promise<ValueWithStat<ValueAt<K, P>>> {
-    return this.#reads.getWithStat(path, options)
+    return (
+      this.#refusal(optionsOf.get, options, 'getWithStat') ?? this.#reads.getWithStat(path, options)
+    )
   }
 
   /**
@@ -351,7 +376,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     value: ValueAt<K, P>,
     options: SetOptions & CodecOption<K> = {},
   ): Promise<Stat> {
-    return this.#writes.set(path, value, options)
+    return (
+      this.#refusal(optionsOf.set, optionsOf.versionOptions(options), 'set') ??
+      this.#writes.set(path, value, options)
+    )
   }
 
   /**
@@ -383,7 +411,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     options: UpdateOptions & { readonly create?: boolean | UpdateCreateOptions } = {},
   ): Promise<Updated<V>> {
     const untyped = change as ValueChange<unknown, unknown, Stat | undefined>
-    return update(this.#caller, this.#codecs, path, untyped, options) as Promise<Updated<V>>
+    return (
+      this.#refusal(optionsOf.update, options, 'update') ??
+      (update(this.#caller, this.#codecs, path, untyped, options) as Promise<Updated<V>>)
+    )
   }
 
   /**
@@ -395,7 +426,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `BadVersion`; `NotEmpty` if the node has children and `recursive` is not set; `NoAuth`
    */
   delete(path: string, options: DeleteOptions = {}): Promise<void> {
-    return this.#writes.delete(path, options)
+    return (
+      this.#refusal(optionsOf.remove, optionsOf.versionOptions(options), 'delete') ??
+      this.#writes.delete(path, options)
+    )
   }
 
   /**
@@ -403,12 +437,17 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @returns whether the node existed
    */
   deleteIfExists(path: string, options: DeleteOptions = {}): Promise<boolean> {
-    return this.#writes.deleteIfExists(path, options)
+    return (
+      this.#refusal(optionsOf.remove, optionsOf.versionOptions(options), 'deleteIfExists') ??
+      this.#writes.deleteIfExists(path, options)
+    )
   }
 
   /** Returns a node's Stat, or null if the node does not exist. A watch on a missing node reports its creation. */
   exists(path: string, options: WatchOptions = {}): Promise<Stat | null> {
-    return this.#reads.exists(path, options)
+    return (
+      this.#refusal(optionsOf.watchedRead, options, 'exists') ?? this.#reads.exists(path, options)
+    )
   }
 
   /**
@@ -416,7 +455,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `NoAuth`; `ReplyTooLarge`
    */
   children(path: string, options: WatchOptions = {}): Promise<readonly string[]> {
-    return this.#reads.children(path, options)
+    return (
+      this.#refusal(optionsOf.watchedRead, options, 'children') ??
+      this.#reads.children(path, options)
+    )
   }
 
   /** Like {@link children}, but also returns the parent's Stat. */
@@ -424,7 +466,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: string,
     options: WatchOptions = {},
   ): Promise<{ readonly children: readonly string[]; readonly stat: Stat }> {
-    return this.#reads.childrenWithStat(path, options)
+    return (
+      this.#refusal(optionsOf.watchedRead, options, 'childrenWithStat') ??
+      this.#reads.childrenWithStat(path, options)
+    )
   }
 
   /**
@@ -433,7 +478,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `NoAuth`; `BadArguments`
    */
   childrenPage(path: string, options: ChildrenPageOptions = {}): Promise<ChildrenPage> {
-    return readChildrenPage(this.#caller, path, options)
+    return (
+      this.#refusal(optionsOf.page, options, 'childrenPage') ??
+      readChildrenPage(this.#caller, path, options)
+    )
   }
 
   /**
@@ -441,6 +489,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * meanwhile is listed at most once. The deadline applies to each page. Throws the same errors as {@link childrenPage}.
    */
   childrenPages(path: string, options: ChildrenPageOptions = {}): AsyncIterable<ChildrenPage> {
+    optionsOf.page.check(options, 'childrenPages', this.#world)
     return readChildrenPages(this.#caller, path, options)
   }
 
@@ -449,7 +498,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * without blocking the event loop.
    */
   lazyChildren(path: string, options: ReadOptions = {}): Promise<LazyChildren> {
-    return this.#reads.lazyChildren(path, options)
+    return (
+      this.#refusal(optionsOf.read, options, 'lazyChildren') ??
+      this.#reads.lazyChildren(path, options)
+    )
   }
 
   /**
@@ -461,9 +513,12 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: P,
     options: ReadOptions & CodecOption<K> = {},
   ): Promise<readonly Child<ValueAt<K, ChildPath<P>>>[]> {
-    return readChildren(this.#caller, this.#codecs, path, options) as Promise<
-      readonly Child<ValueAt<K, ChildPath<P>>>[]
-    >
+    return (
+      this.#refusal(optionsOf.readValue, options, 'childrenWithValues') ??
+      (readChildren(this.#caller, this.#codecs, path, options) as Promise<
+        readonly Child<ValueAt<K, ChildPath<P>>>[]
+      >)
+    )
   }
 
   /**
@@ -471,7 +526,9 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `NoAuth`
    */
   subtree(path: string, options: CallOptions = {}): Promise<readonly string[]> {
-    return subtreeOf(this.#caller, path, options)
+    return (
+      this.#refusal(optionsOf.call, options, 'subtree') ?? subtreeOf(this.#caller, path, options)
+    )
   }
 
   /**
@@ -482,7 +539,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: string,
     options: ReadOptions = {},
   ): Promise<{ readonly acl: readonly Acl[]; readonly stat: Stat }> {
-    return this.#reads.getAcl(path, options)
+    return this.#refusal(optionsOf.read, options, 'getAcl') ?? this.#reads.getAcl(path, options)
   }
 
   /**
@@ -490,12 +547,18 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `BadVersion`; `InvalidACL`; `NoAuth`
    */
   setAcl(path: string, acl: readonly Acl[], options: SetOptions = {}): Promise<Stat> {
-    return this.#writes.setAcl(path, acl, options)
+    return (
+      this.#refusal(optionsOf.versioned, optionsOf.versionOptions(options), 'setAcl') ??
+      this.#writes.setAcl(path, acl, options)
+    )
   }
 
   /** Resolves when the connected server has applied every transaction that the leader had committed when it received this request. */
   sync(path = '/', options: CallOptions = {}): Promise<void> {
-    return this.#caller.call(options, () => operations.sync(this.#caller.chroot.resolve(path)))
+    return (
+      this.#refusal(optionsOf.call, options, 'sync') ??
+      this.#caller.call(options, () => operations.sync(this.#caller.chroot.resolve(path)))
+    )
   }
 
   /** Starts a transaction: several changes that are applied together or not at all. Nothing is sent before `commit()`. */
@@ -504,6 +567,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
       chroot: this.#caller.chroot,
       codecs: this.#codecs,
       defaultAcl: this.defaultAcl,
+      world: this.#world,
       multi: (ops, options) => this.#caller.multi(ops, options),
       commitConditional: (steps, options) => commitConditional(this.#caller, steps, options),
     })
@@ -517,7 +581,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     requests: R,
     options: ReadOptions = {},
   ): Promise<ReadResults<C, R>> {
-    return this.#reads.multiRead(requests, options)
+    return (
+      this.#refusal(optionsOf.read, options, 'multiRead') ??
+      this.#reads.multiRead(requests, options)
+    )
   }
 
   /**
@@ -528,6 +595,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    *   takes more than a third of the session timeout
    */
   async addAuth(scheme: string, auth: AuthSource, options: CallOptions = {}): Promise<void> {
+    optionsOf.call.check(options, 'addAuth', this.#world)
     await this.#caller.authenticate(scheme, auth, options)
   }
 
@@ -536,7 +604,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `Unimplemented` on ZooKeeper before 3.7
    */
   whoAmI(options: CallOptions = {}): Promise<readonly ClientInfo[]> {
-    return this.#caller.call(options, () => operations.whoAmI())
+    return (
+      this.#refusal(optionsOf.call, options, 'whoAmI') ??
+      this.#caller.call(options, () => operations.whoAmI())
+    )
   }
 
   /**
@@ -544,12 +615,18 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoAuth`; `Unimplemented` unless the ensemble is partitioned, and that server then closes the connection
    */
   partitionAdmin(request: string, options: CallOptions = {}): Promise<string> {
-    return this.#caller.call(options, () => operations.partitionAdmin(request))
+    return (
+      this.#refusal(optionsOf.call, options, 'partitionAdmin') ??
+      this.#caller.call(options, () => operations.partitionAdmin(request))
+    )
   }
 
   /** Lists the paths of this session's ephemeral nodes that start with the string `prefix`. Requires ZooKeeper 3.6 or later. */
   ephemerals(prefix = '/', options: CallOptions = {}): Promise<readonly string[]> {
-    return this.#reads.ephemerals(prefix, options)
+    return (
+      this.#refusal(optionsOf.call, options, 'ephemerals') ??
+      this.#reads.ephemerals(prefix, options)
+    )
   }
 
   /**
@@ -557,12 +634,15 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `NoAuth`; `Unimplemented` on Apache ZooKeeper and Quorate 0.1.0
    */
   nodeType(path: string, options: CallOptions = {}): Promise<NodeType> {
-    return this.#reads.nodeType(path, options)
+    return this.#refusal(optionsOf.call, options, 'nodeType') ?? this.#reads.nodeType(path, options)
   }
 
   /** Counts all descendants of a node. Requires ZooKeeper 3.6 or later. */
   allChildrenNumber(path: string, options: ReadOptions = {}): Promise<number> {
-    return this.#reads.allChildrenNumber(path, options)
+    return (
+      this.#refusal(optionsOf.read, options, 'allChildrenNumber') ??
+      this.#reads.allChildrenNumber(path, options)
+    )
   }
 
   /**
@@ -577,8 +657,11 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: P,
     options: ReadOptions & CodecOption<K> = {},
   ): Promise<ValueWithStat<ValueAt<K, P>> & Watched> {
-    return this.#watchCalls.once(path, 'data', (watch) =>
-      this.getWithStat<P, K>(path, { ...options, watch }),
+    return (
+      this.#refusal(optionsOf.readValue, options, 'getAndWatch') ??
+      this.#watchCalls.once(path, 'data', (watch) =>
+        this.getWithStat<P, K>(path, { ...options, watch }),
+      )
     )
   }
 
@@ -587,9 +670,12 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: string,
     options: ReadOptions = {},
   ): Promise<{ readonly stat: Stat | null } & Watched> {
-    return this.#watchCalls.once(path, 'data', async (watch) => ({
-      stat: await this.exists(path, { ...options, watch }),
-    }))
+    return (
+      this.#refusal(optionsOf.read, options, 'existsAndWatch') ??
+      this.#watchCalls.once(path, 'data', async (watch) => ({
+        stat: await this.exists(path, { ...options, watch }),
+      }))
+    )
   }
 
   /** Like {@link getAndWatch}, but lists the children. `changed` reports a change of the list or the deletion of the node. */
@@ -597,8 +683,11 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: string,
     options: ReadOptions = {},
   ): Promise<{ readonly children: readonly string[]; readonly stat: Stat } & Watched> {
-    return this.#watchCalls.once(path, 'child', (watch) =>
-      this.childrenWithStat(path, { ...options, watch }),
+    return (
+      this.#refusal(optionsOf.read, options, 'childrenAndWatch') ??
+      this.#watchCalls.once(path, 'child', (watch) =>
+        this.childrenWithStat(path, { ...options, watch }),
+      )
     )
   }
 
@@ -607,7 +696,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * {@link watch} provides the same watch as a stream that marks such gaps. Requires ZooKeeper 3.6 or later.
    */
   addWatch(path: string, options: AddWatchOptions = {}): Promise<void> {
-    return this.#watchCalls.addWatch(path, options)
+    return (
+      this.#refusal(optionsOf.addWatch, options, 'addWatch') ??
+      this.#watchCalls.addWatch(path, options)
+    )
   }
 
   /**
@@ -616,7 +708,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoWatcher` if there is no such watch
    */
   removeWatches(path: string, options: RemoveWatchesOptions = {}): Promise<void> {
-    return this.#watchCalls.removeWatches(path, options)
+    return (
+      this.#refusal(optionsOf.removeWatches, options, 'removeWatches') ??
+      this.#watchCalls.removeWatches(path, options)
+    )
   }
 
   /**
@@ -624,6 +719,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * any later call of this client, so a read after `watch` misses no change. Requires ZooKeeper 3.6 or later.
    */
   watch(path: string, options: WatchStreamOptions = {}): WatchStream {
+    optionsOf.watch.check(options, 'watch', this.#world)
     return this.#watchCalls.watch(path, options)
   }
 
@@ -652,12 +748,18 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: P,
     options: HistoryOptions & CodecOption<K> = {},
   ): Promise<NodeHistory<ValueAt<K, P>>> {
-    return readHistory(this.#caller, this.#codecs, path, options)
+    return (
+      this.#refusal(optionsOf.history, options, 'history') ??
+      readHistory(this.#caller, this.#codecs, path, options)
+    )
   }
 
   /** Reads the ensemble's membership from `/zookeeper/config`. */
   getConfig(options: WatchOptions = {}): Promise<Membership> {
-    return readMembership(this.#caller, this.#watchCalls, options)
+    return (
+      this.#refusal(optionsOf.watchedRead, options, 'getConfig') ??
+      readMembership(this.#caller, this.#watchCalls, options)
+    )
   }
 
   /**
@@ -666,30 +768,29 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `ReconfigDisabled`; `NoAuth`; `BadVersion`; `NewConfigNoQuorum`; `ReconfigInProgress`; `BadArguments`
    */
   reconfig(options: ReconfigOptions): Promise<Membership> {
-    return reconfigure(this.#caller, options)
+    return (
+      this.#refusal(optionsOf.reconfig, options, 'reconfig') ?? reconfigure(this.#caller, options)
+    )
   }
 
   get #session(): Session {
     return this.#caller.shared.session
   }
 
-  #rebuild({ onExpired = 'end' }: ZooKeeperOptions<C>): Rebuild | undefined {
-    if (onExpired === 'end') return undefined
-    return onExpired === 'renew' ? () => {} : (renewal) => onExpired(this, renewal)
+  /** A rejected promise if the options are invalid. */
+  #refusal<O>(
+    table: OptionTable<O>,
+    options: NoInfer<O>,
+    call: string,
+  ): Promise<never> | undefined {
+    const problem = table.problemOf(options, call, this.#world)
+    return problem && Promise.reject(problem)
   }
-}
 
-/** The events of `ZooKeeper.on` and their payloads. */
-export interface ZooKeeperEvents {
-  /** A watch that was set through this client or view fired. */
-  readonly change: Change
-  /** The state of the session changed. */
-  readonly state: StateChange
-  /** A new session has replaced an expired one, and `onExpired` has finished. */
-  readonly renewed: SessionRenewal
-  /**
-   * The client reached no server in its first 2 seconds (`ConnectionLoss`), or cannot log in again (`AuthFailed`, `ThrottledOp`). Each
-   * problem is emitted once, and the client keeps trying. On Node.js the event becomes a process warning if it has no listener.
-   */
-  readonly unreachable: ZooKeeperError
+  #rebuild({ onExpired }: ZooKeeperOptions<C>): Rebuild | undefined {
+    if (onExpired === 'renew') return () => {}
+    if (typeof onExpired !== 'function') return undefined
+    const rebuild: Rebuild = (renewal) => onExpired(this, renewal)
+    return this.#world.bindContext?.(rebuild) ?? rebuild
+  }
 }

@@ -45,7 +45,8 @@ async function readStores(sources: SecuritySources, hasKeyStore: boolean): Promi
   const keyStore = hasKeyStore ? storeOf(sources, 'keyStore') : undefined
   const isOlder = /^TLSv1(?:\.[12])?$/.test(sources.property(`${prefix}protocol`) ?? '')
   try {
-    return (await readTlsClientOptions(
+    // Only servers use `dhparam`, and the client would warn of it.
+    const { dhparam: _, ...options } = await readTlsClientOptions(
       {
         ...(keyStore && { keyStore }),
         trustStore: storeOf(sources, 'trustStore'),
@@ -53,7 +54,8 @@ async function readStores(sources: SecuritySources, hasKeyStore: boolean): Promi
         cipherSuites: names('ciphersuites'),
       },
       (message) => sources.warn(withClientNames(message, sources)),
-    )) as LoadedTls
+    )
+    return options as LoadedTls
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     throw unusableFile(withClientNames(error.message, sources), error)

@@ -201,21 +201,10 @@ export class Call implements Abortable, Bounded {
   ): void {
     this.#isResent = resend
     if (deadlineMs !== undefined) {
-      if (typeof deadlineMs !== 'number' || Number.isNaN(deadlineMs)) {
-        this.fail('BadArguments', new Error('deadlineMs must be a number of milliseconds'))
-        return
-      }
       this.#whyLate = whyLate
       this.#deadline = deadlines.add(this, deadlineMs)
     }
     if (signal === undefined) return
-    if (typeof signal?.addEventListener !== 'function') {
-      this.fail(
-        'BadArguments',
-        new Error('signal must be an AbortSignal, such as controller.signal'),
-      )
-      return
-    }
     if (signal.aborted) this.abort(signal.reason)
     else this.onSettled(abortWith(signal, this))
   }

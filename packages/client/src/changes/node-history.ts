@@ -12,6 +12,7 @@ import { backOffMs, CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
+import { withBigintsAsText } from '@quorate/protocol/internal'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 import { cursorText, parseCursor } from './cursor-text.ts'
 import { explained, recordType, statusError, unreadable } from './record-fields.ts'
@@ -94,7 +95,7 @@ export function readHistory<V>(
       if (page.status !== ChangeStatus.ok) throw statusError(page.status, call)
       pauseCount = 0
       for (const record of page.records) {
-        entries.push(entryOf(record, path, decode))
+        entries.push(withBigintsAsText(entryOf(record, path, decode)))
         valueBytes += record.value?.length ?? 0
       }
       before = page.next

@@ -3,6 +3,7 @@
  * ends the stream with its view, its session or its signal.
  */
 import { Capability, ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
+import * as optionsOf from '../arguments/call-options.ts'
 import type { Caller } from '../calls/caller.ts'
 import { type Abortable, abortWith } from '../calls/calls-by-signal.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
@@ -50,6 +51,7 @@ export class OpenStream implements Follower, Abortable {
     this.#reportsProgress = options.progress === true
     this.#buffer = new ChangeBuffer(options.from, () => this.#reader?.advance())
     try {
+      optionsOf.changes.check(options, 'changes', view.caller.shared.world)
       this.#start(options)
     } catch (error) {
       this.finish(error as ZooKeeperError)
@@ -132,10 +134,6 @@ export class OpenStream implements Follower, Abortable {
       from: parseCursor(from, { option: 'from', path }),
     }
     codecs.check(codec)
-    if (signal !== undefined && typeof signal?.addEventListener !== 'function') {
-      const message = 'The option signal must be an AbortSignal, such as controller.signal.'
-      throw new ZooKeeperError('BadArguments', { path, message })
-    }
     if (caller.isClosing || shared.session.state === 'closed') throw new ZooKeeperError('Closed')
     if (signal?.aborted) return this.abort(signal.reason)
     if (signal !== undefined) this.#stopListening = abortWith(signal, this)

@@ -16,12 +16,14 @@ export interface ConnectString {
 export const portDefault = 2181
 
 const srvPrefix = 'dns-srv://'
+const schemePattern = /^\s*[a-z][a-z\d+.-]*:\/\//i
 const srvNamePattern = /^[\p{L}\p{M}\p{N}_-]+(?:\.[\p{L}\p{M}\p{N}_-]+)*\.?$/u
 
 /** @throws ZooKeeperError BadArguments if the argument is not a string, lists no server, or has an invalid name, port or chroot */
 export function parseConnectString(text: string): ConnectString {
   if (typeof text !== 'string') throw noText(text)
   const isSrv = text.startsWith(srvPrefix)
+  if (!isSrv && schemePattern.test(text)) throw invalid(text, 'it is a URL')
   const start = isSrv ? srvPrefix.length : 0
   const slash = text.indexOf('/', start)
   const hosts = text.slice(start, slash < 0 ? undefined : slash)
@@ -77,7 +79,13 @@ function noText(found: unknown): ZooKeeperError {
   })
 }
 
+/** A password may contain any character, so the message hides everything before the last `@`, and any reason that could quote it. */
 function invalid(text: string, why: string): ZooKeeperError {
+  const loginEnd = text.lastIndexOf('@')
+  if (loginEnd >= 0)
+    return new ZooKeeperError('BadArguments', {
+      message: `Invalid connect string "***${text.slice(loginEnd)}". Use the form host1:2181,host2:2181/chroot, and pass a user and password separately.`,
+    })
   return new ZooKeeperError('BadArguments', {
     message: `Invalid connect string "${text}": ${why}. Use the form host1:2181,host2:2181/chroot or ${srvPrefix}name/chroot.`,
   })

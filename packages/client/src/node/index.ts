@@ -14,6 +14,7 @@ import { kindOf } from '../codecs/value-kind.ts'
 import type { World } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 import { kerberos, type KerberosOptions } from './kerberos.ts'
+import { checkNodeOptions } from './node-options.ts'
 import { nodeWorld } from './node-world.ts'
 import { type TlsOptions, tlsTransport } from './tls-transport.ts'
 
@@ -172,6 +173,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> extends PlainZooKeeper<C>
    * @throws ZooKeeperError `BadArguments` if the connect string or an option is invalid
    */
   constructor(connectString: string, options: ZooKeeperOptions<C> = {}) {
+    checkNodeOptions(options)
     const { tls, sasl, ...plain } = options
     super(
       connectString,

@@ -3,6 +3,7 @@ import { connect } from 'node:net'
 import { hostname, uptime } from 'node:os'
 import { purePlatform, type Platform } from '@quorate/protocol'
 import { byAnyAddress } from './any-address.ts'
+import { bindContext } from './async-context.ts'
 import { bootClock } from './boot-clock.ts'
 import { type RealTime, realTime } from './real-time.ts'
 import { socketLink } from './socket-link.ts'
@@ -88,6 +89,7 @@ export const nodeWorld: World = {
   lookupSrv,
   tracer: diagnosticsTracer,
   warn: (error) => process.emitWarning(error.message, 'ZooKeeperWarning'),
+  bindContext,
   processName: `${hostname()}:${process.pid}`,
 } satisfies Required<World>
 

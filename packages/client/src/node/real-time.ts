@@ -35,18 +35,31 @@ function originalPromise<Name extends 'setTimeout' | 'setImmediate'>(
   return (found?.original ?? original(promises, name)) as (typeof promises)[Name]
 }
 
+/** Sinon overrides `now` on the object itself, and leaves the method of its prototype. */
+const performancePrototype: Partial<typeof performance> | null = Object.getPrototypeOf(performance)
+
+const realPerformance: RealTime['performance'] = {
+  now: performancePrototype?.now?.bind(performance) ?? performance.now.bind(performance),
+  eventLoopUtilization: (...args) => performance.eventLoopUtilization(...args),
+  nodeTiming: performance.nodeTiming,
+  timeOrigin: performance.timeOrigin,
+}
+
 /** A stub of `Date` may hide the original, so the monotonic clock stands in for it. */
 function wallClock(): () => number {
   const { now } = original(globalThis, 'Date')
   const isNative = /^function now\(\) \{\s*\[native code]/.test(String(now))
-  return isNative ? now : () => Math.floor(performance.timeOrigin + performance.now())
+  return isNative ? now : () => Math.floor(realPerformance.timeOrigin + realPerformance.now())
 }
 
 type TimerName = `${'set' | 'clear'}${'Timeout' | 'Interval' | 'Immediate'}` | 'queueMicrotask'
 
 export interface RealTime extends Pick<typeof globalThis, TimerName> {
   readonly nextTick: typeof process.nextTick
-  readonly performance: typeof performance
+  readonly performance: Pick<
+    typeof performance,
+    'now' | 'eventLoopUtilization' | 'nodeTiming' | 'timeOrigin'
+  >
   readonly wallMs: () => number
   readonly promises: Pick<typeof promises, 'setTimeout' | 'setImmediate'>
 }
@@ -60,7 +73,7 @@ export const realTime: RealTime = {
   clearImmediate: original(timers, 'clearImmediate'),
   queueMicrotask: original(globalThis, 'queueMicrotask').bind(globalThis),
   nextTick: original(process, 'nextTick'),
-  performance,
+  performance: realPerformance,
   wallMs: wallClock(),
   promises: {
     setTimeout: originalPromise('setTimeout'),

@@ -7,12 +7,15 @@ import {
   OpCode,
   type Stat,
 } from '@quorate/protocol'
+import * as optionsOf from '../arguments/call-options.ts'
+import type { OptionTable } from '../arguments/option-check.ts'
 import type { CallOptions } from '../calls/call.ts'
 import type { Chroot } from './chroot.ts'
 import type { ClientCodec, CodecOption, PathCodecs, ValueAt } from '../codecs/codecs-by-path.ts'
 import { createFlags, type CreateOptions, requireFixedName } from './create-options.ts'
 import { missingNode } from './missing-node.ts'
 import { checkedVersion, createBody, versionOf } from '../calls/operations.ts'
+import type { World } from '../world.ts'
 import { errorCodeOf, ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The option that makes a write conditional. */
@@ -35,6 +38,8 @@ export interface TransactionHost {
   readonly chroot: Chroot
   readonly codecs: PathCodecs
   readonly defaultAcl?: readonly Acl[]
+  /** Receives the warnings of unknown options. */
+  readonly world?: Pick<World, 'warn'>
   multi(ops: readonly MultiOp[], options: CallOptions): Promise<readonly MultiResult[]>
   /** Needed only for conditional steps. @returns one result for each step */
   commitConditional?(
@@ -63,6 +68,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     value?: ValueAt<K, P>,
     options: CreateOptions & CodecOption<K> = {},
   ): Transaction<C, [...Results, string]> {
+    this.#check(optionsOf.create, options, 'create')
     return this.#add(this.#creation(path, value, options))
   }
 
@@ -78,6 +84,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     value?: ValueAt<K, P>,
     options: Omit<CreateOptions, 'sequential'> & CodecOption<K> = {},
   ): Transaction<C, [...Results, undefined]> {
+    this.#check(optionsOf.create, options, 'createIfAbsent')
     requireFixedName(path, options)
     return this.#add({ ...this.#creation(path, value, options), conditional: 'createIfAbsent' })
   }
@@ -88,6 +95,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     value: ValueAt<K, P>,
     options: VersionOptions & CodecOption<K> = {},
   ): Transaction<C, [...Results, Stat]> {
+    this.#check(optionsOf.set, optionsOf.versionOptions(options), 'set')
     const node = this.#host.chroot.resolve(path)
     const data = this.#host.codecs.encode(path, value, options.codec)
     const depending = { path: node.server, version: checkedVersion(node, versionOf(options)) }
@@ -96,6 +104,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
 
   /** Adds the deletion of a node. */
   delete(path: string, options: VersionOptions = {}): Transaction<C, [...Results, undefined]> {
+    this.#check(optionsOf.versioned, optionsOf.versionOptions(options), 'delete')
     return this.#add(this.#versioned(OpCode.delete, path, versionOf(options)))
   }
 
@@ -107,6 +116,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     path: string,
     options: VersionOptions = {},
   ): Transaction<C, [...Results, undefined]> {
+    this.#check(optionsOf.versioned, optionsOf.versionOptions(options), 'deleteIfExists')
     const step = this.#versioned(OpCode.delete, path, versionOf(options))
     return this.#add({ ...step, conditional: 'deleteIfExists' })
   }
@@ -130,6 +140,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
    * @throws ZooKeeperError with the code and the `index` of the operation that failed
    */
   async commit(options: CallOptions = {}): Promise<Results> {
+    this.#check(optionsOf.call, options, 'commit')
     const steps = this.#steps
     const ops = steps.map(({ op }) => op)
     const results = await (steps.every(({ conditional }) => conditional === undefined)
@@ -140,6 +151,10 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     return results.map((result, at) =>
       steps[at]?.conditional === undefined ? this.#resultOf(result) : undefined,
     ) as unknown as Results
+  }
+
+  #check<O>(table: OptionTable<O>, options: NoInfer<O>, method: string): void {
+    table.check(options, `a transaction's ${method}`, this.#host.world ?? {})
   }
 
   #creation(

@@ -5,6 +5,7 @@
  * If it may have been applied, the call fails with `applied: 'unknown'`.
  */
 import { bytesEqual, type Stat } from '@quorate/protocol'
+import * as optionsOf from '../arguments/call-options.ts'
 import { CallBudget, backOffMs } from '../calls/call-budget.ts'
 import type { CallOptions } from '../calls/call.ts'
 import type { Caller } from '../calls/caller.ts'
@@ -52,6 +53,9 @@ export async function update(
   change: Change<unknown, unknown, Stat | undefined>,
   options: Options,
 ): Promise<Updated<unknown>> {
+  const { create } = options
+  if (typeof create === 'object' && create !== null)
+    optionsOf.create.check(create, 'create', caller.shared.world)
   return caller.inSteps((steps) => new Update(steps, codecs, path, options).run(change))
 }
 

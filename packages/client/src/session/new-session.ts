@@ -1,5 +1,6 @@
 /** Creates a session from a client's options. */
 import { juteMaxBufferDefault } from '@quorate/protocol'
+import { checkSession } from '../arguments/client-options.ts'
 import { Chroot } from '../nodes/chroot.ts'
 import type { ClientCodec } from '../codecs/codecs-by-path.ts'
 import { chrootWarning, parseConnectString } from '../connection/connect-string.ts'
@@ -37,6 +38,7 @@ export function newSession(
   rebuild: Rebuild | undefined,
   world: World,
 ): ViewOrigin {
+  if (options.session !== undefined) checkSession(options.session)
   const { servers, srvName, chroot } = parseConnectString(connectString)
   if (srvName !== undefined && world.lookupSrv === undefined)
     throw new ZooKeeperError('BadArguments', {

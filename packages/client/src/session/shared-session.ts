@@ -42,6 +42,8 @@ export interface Watcher {
   readonly listener: ChangeListener
   /** Whether the listener feeds a {@link Follower}, which is told of gaps. */
   readonly isFollower?: boolean
+  /** Set if `listener` is bound to the context of one call: the watcher that all calls with that function share. */
+  readonly unbound?: Watcher
 }
 
 /** A consumer that waits for changes, such as a watch stream. */
@@ -63,7 +65,7 @@ const unreachableAfterMs = 2_000
 export class SharedSession {
   readonly world: World
   readonly servers: ServerList
-  readonly watches: WatchRegistry<Watcher> = new WatchRegistry<Watcher>()
+  readonly watches: WatchRegistry<Watcher> = new WatchRegistry<Watcher>((it) => it.unbound ?? it)
   readonly followers: Set<Follower> = new Set<Follower>()
   readonly events: Emitter<SharedEvents> = new Emitter()
   readonly kept: KeptEphemerals = new KeptEphemerals()

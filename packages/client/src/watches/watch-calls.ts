@@ -58,8 +58,9 @@ export class WatchCalls implements WatchingView {
   ): operations.WatchHooks | undefined {
     const listener = listenerOf(options)
     if (listener === undefined) return undefined
+    const watcher = this.#boundWatcherOf(listener)
     return this.#hooksOf(kind, node, (err) => {
-      if (err === 0) this.#add(kind, node, listener)
+      if (err === 0) this.#add(kind, node, watcher)
     })
   }
 
@@ -67,16 +68,18 @@ export class WatchCalls implements WatchingView {
   ofExists(node: NodePath, options: WatchOptions): operations.WatchHooks | undefined {
     const listener = listenerOf(options)
     if (listener === undefined) return undefined
+    const watcher = this.#boundWatcherOf(listener)
     return this.#hooksOf('data', node, (err) => {
-      if (err === 0) this.#add('data', node, listener)
-      else if (errorName(err) === 'NoNode') this.#add('exist', node, listener)
+      if (err === 0) this.#add('data', node, watcher)
+      else if (errorName(err) === 'NoNode') this.#add('exist', node, watcher)
     })
   }
 
   addWatch(path: string, options: AddWatchOptions): Promise<void> {
     return this.#caller.call(options, () => {
       const node = this.#caller.chroot.resolve(path)
-      return this.#addWatch(node, watchKind(options), asListener(options.listener ?? onlyEmitted))
+      const watcher = this.#boundWatcherOf(asListener(options.listener ?? onlyEmitted))
+      return this.#addWatch(node, watchKind(options), watcher)
     })
   }
 
@@ -117,7 +120,7 @@ export class WatchCalls implements WatchingView {
       try {
         await this.#caller.callWithoutDefaultDeadline({}, () => {
           node = this.#caller.chroot.resolve(path)
-          return asOwn(this.#addWatch(node, kind, listener))
+          return asOwn(this.#addWatch(node, kind, this.#watcherOf(listener)))
         })
         if (isLate) stream.pushGap()
         // The stream ended before the server replied, so its watch can be removed only now.
@@ -185,9 +188,9 @@ export class WatchCalls implements WatchingView {
     )
   }
 
-  #addWatch(node: NodePath, kind: PersistentKind, listener: ChangeListener): Operation<void> {
+  #addWatch(node: NodePath, kind: PersistentKind, watcher: Watcher): Operation<void> {
     const hooks = this.#hooksOf(kind, node, (err) => {
-      if (err === 0) this.#add(kind, node, listener)
+      if (err === 0) this.#add(kind, node, watcher)
     })
     return operations.addWatch(node, kind === 'persistentRecursive', hooks)
   }
@@ -203,13 +206,13 @@ export class WatchCalls implements WatchingView {
     return { answered, ended, watch: { action: 'set', type, path: node.server } }
   }
 
-  #add(kind: WatchKind, node: NodePath, listener: ChangeListener): void {
+  #add(kind: WatchKind, node: NodePath, watcher: Watcher): void {
     if (this.#isClosed) {
       // The view is closed, but the server has set the watch. Remove it once this reply has been handled.
       defer(() => void this.#removeUnwanted(node, registries[kind]))
       return
     }
-    this.#caller.shared.watches.add(kind, node.server, this.#watcherOf(listener))
+    this.#caller.shared.watches.add(kind, node.server, watcher)
   }
 
   /** Maps each listener to one watcher, so that a function that is passed to two calls is notified once. */
@@ -220,6 +223,14 @@ export class WatchCalls implements WatchingView {
       this.#watchersByListener.set(listener, watcher)
     }
     return watcher
+  }
+
+  /** Like `#watcherOf`, but the listener runs in the asynchronous context of the current call. */
+  #boundWatcherOf(listener: ChangeListener): Watcher {
+    const unbound = this.#watcherOf(listener)
+    const { bindContext } = this.#caller.shared.world
+    if (listener === onlyEmitted || bindContext === undefined) return unbound
+    return { view: this, listener: bindContext(listener), unbound }
   }
 
   #unwatch(node: NodePath, kind: PersistentKind, listener: ChangeListener): Promise<void> {

@@ -5,7 +5,7 @@
  * 2. An event that matches no watch is dropped, because its watch has been removed meanwhile.
  * 3. A server has one watch per type and path, however many listeners wait for it. A watch counts as wanted while a request that sets it is
  *    pending.
- * 4. Paths are server paths, including the chroot. Listeners are opaque, and are only compared by identity.
+ * 4. Paths are server paths, including the chroot. Listeners are opaque. Those with the same identity count as one.
  *
  * A server's watches end with the connection, so {@link setWatches} registers all of them again on the next one. For one-shot watches the
  * server compares with the last zxid seen and immediately reports missed changes. For persistent watches it does not, so their owners must
@@ -30,7 +30,8 @@ const kinds: readonly WatchKind[] = ['data', 'exist', 'child', 'persistent', 'pe
 const setWatchesBytesMax = 128 * 1024
 const setWatchesBytesFixed = 8 + kinds.length * 4
 
-type Table<L> = Map<string, Set<L>>
+type ListenerByIdentity<L> = Map<unknown, L>
+type Table<L> = Map<string, ListenerByIdentity<L>>
 
 export class WatchRegistry<L> implements WantedWatches {
   readonly #tables: Readonly<Record<WatchKind, Table<L>>> = {
@@ -43,6 +44,12 @@ export class WatchRegistry<L> implements WantedWatches {
 
   /** The number of pending requests that set a watch, by watch type and path. */
   readonly #expected = new Map<string, number>()
+
+  readonly #identityOf: (listener: L) => unknown
+
+  constructor(identityOf: (listener: L) => unknown = (listener) => listener) {
+    this.#identityOf = identityOf
+  }
 
   /** Records a pending request that sets a watch. @returns a function to call when it has been answered, or never will be */
   expect(type: WatcherType, path: string): () => void {
@@ -57,9 +64,9 @@ export class WatchRegistry<L> implements WantedWatches {
 
   add(kind: WatchKind, path: string, listener: L): void {
     const table = this.#tables[kind]
-    const listeners = table.get(path)
-    if (listeners === undefined) table.set(path, new Set([listener]))
-    else listeners.add(listener)
+    let listeners = table.get(path)
+    if (listeners === undefined) table.set(path, (listeners = new Map()))
+    listeners.set(this.#identityOf(listener), listener)
   }
 
   isRegistered(type: WatcherType, path: string): boolean {
@@ -77,13 +84,13 @@ export class WatchRegistry<L> implements WantedWatches {
   /** Yields the listeners of the persistent and recursive watches. */
   *persistentListeners(): Generator<L> {
     for (const table of [this.#tables.persistent, this.#tables.persistentRecursive])
-      for (const listeners of table.values()) yield* listeners
+      for (const listeners of table.values()) yield* listeners.values()
   }
 
   /** Removes one listener. Returns true if it was the last of its kind on the path. */
   removeListener(kind: WatchKind, path: string, listener: L): boolean {
     const listeners = this.#tables[kind].get(path)
-    if (listeners === undefined || !listeners.delete(listener) || listeners.size > 0) return false
+    if (!listeners?.delete(this.#identityOf(listener)) || listeners.size > 0) return false
     this.#tables[kind].delete(path)
     return true
   }
@@ -92,25 +99,25 @@ export class WatchRegistry<L> implements WantedWatches {
   *removeListeners(isGone: (listener: L) => boolean): Generator<readonly [WatchKind, string]> {
     for (const kind of kinds)
       for (const [path, listeners] of this.#tables[kind])
-        for (const listener of listeners)
+        for (const listener of listeners.values())
           if (isGone(listener) && this.removeListener(kind, path, listener)) yield [kind, path]
   }
 
   /** Removes the watches that `removeWatches` names, and returns the listeners to notify, by event type. */
   remove(path: string, type: WatcherType): ReadonlyMap<ChangeType, ReadonlySet<L>> {
-    const removed = new Map<ChangeType, Set<L>>()
+    const removed = new Map<ChangeType, ListenerByIdentity<L>>()
     for (const [kind, change] of removalsByType[type]) {
       const listeners = this.#tables[kind].get(path)
       if (listeners === undefined) continue
       this.#tables[kind].delete(path)
-      removed.set(change, new Set([...(removed.get(change) ?? []), ...listeners]))
+      removed.set(change, new Map([...(removed.get(change) ?? []), ...listeners]))
     }
-    return removed
+    return new Map([...removed].map(([change, found]) => [change, new Set(found.values())]))
   }
 
   /** Returns the listeners for an event, and removes those of one-shot watches. */
   fire(type: number, path: string): ReadonlySet<L> {
-    const found = new Set<L>()
+    const found: ListenerByIdentity<L> = new Map()
     for (const kind of oneShotKinds(type)) {
       collect(this.#tables[kind].get(path), found)
       this.#tables[kind].delete(path)
@@ -118,7 +125,7 @@ export class WatchRegistry<L> implements WantedWatches {
     collect(this.#tables.persistent.get(path), found)
     // Servers before 3.9 send nodeChildrenChanged to recursive watches as well (ZOOKEEPER-4475).
     if (type !== EventType.nodeChildrenChanged) this.#collectRecursive(path, found)
-    return found
+    return new Set(found.values())
   }
 
   /** Yields requests that register every watch on a new connection, each within the server's size limit. */
@@ -140,7 +147,7 @@ export class WatchRegistry<L> implements WantedWatches {
     if (chunkBytes > setWatchesBytesFixed) yield setWatchesRequest(relativeZxid, chunk)
   }
 
-  #collectRecursive(path: string, found: Set<L>): void {
+  #collectRecursive(path: string, found: ListenerByIdentity<L>): void {
     const table = this.#tables.persistentRecursive
     if (table.size === 0) return
     for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1))
@@ -153,8 +160,11 @@ function expectedKey(type: WatcherType, path: string): string {
   return `${type}${path}`
 }
 
-function collect<L>(listeners: ReadonlySet<L> | undefined, into: Set<L>): void {
-  for (const listener of listeners ?? []) into.add(listener)
+function collect<L>(
+  listeners: ListenerByIdentity<L> | undefined,
+  into: ListenerByIdentity<L>,
+): void {
+  for (const [identity, listener] of listeners ?? []) into.set(identity, listener)
 }
 
 function oneShotKinds(type: number): readonly WatchKind[] {

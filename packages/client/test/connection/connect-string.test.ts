@@ -112,3 +112,18 @@ it('finds either servers or an SRV name in any text, or refuses it', () => {
     { numRuns: 500 },
   )
 })
+
+it('does not show the password of a refused connect string', () => {
+  const logins = ['shop:plum', 'shop:plum/tree', 'shop:plum,tree', 'shop:plum@tree']
+  for (const scheme of ['', 'zk://', 'dns-srv://'])
+    for (const login of logins)
+      assert.throws(
+        () => parseConnectString(`${scheme}${login}@host:2181/app`),
+        ({ message }: Error) =>
+          message.includes('"***@host:2181/app"') && !/plum|tree/.test(message),
+      )
+})
+
+it('accepts a chroot that contains an at sign', () => {
+  assert.equal(parseConnectString('host:2181/ann@example').chroot, '/ann@example')
+})

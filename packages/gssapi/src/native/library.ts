@@ -77,7 +77,8 @@ export function library(): Library {
   return loaded
 }
 
-export function requireKoffi(from: string = import.meta.url): Koffi {
+/** @param from the file to search from. In a CommonJS bundle, `import.meta` is empty. */
+export function requireKoffi(from: string = import.meta.url ?? __filename): Koffi {
   try {
     // Unlike `import`, this does not make an application's bundler look for the optional package.
     return createRequire(from)('koffi') as Koffi

@@ -1,4 +1,5 @@
 import { type Codec, int, long, longBits, record, zxid } from '../jute/codec.ts'
+import { withBigintsAsText } from '../platform/json.ts'
 import type { Zxid } from '../txn/zxid.ts'
 
 /** The metadata of a node, as clients see it. */
@@ -17,7 +18,7 @@ export interface Stat {
   readonly cversion: number
   /** The number of changes to the ACL. */
   readonly aversion: number
-  /** The session that owns an ephemeral node. It is 0 for all other nodes, including containers and TTL nodes. */
+  /** The session that owns an ephemeral node. It is 0 for all other nodes, including containers and TTL nodes. In JSON it is decimal text. */
   readonly ephemeralOwner: bigint
   /** The length of the data in bytes. */
   readonly dataLength: number
@@ -42,19 +43,20 @@ export const stat: Codec<Stat> = {
     writer.writeInt(value.numChildren)
     writer.writeLong(value.pzxid)
   },
-  decode: (reader) => ({
-    czxid: reader.readLong(),
-    mzxid: reader.readLong(),
-    ctime: reader.readLong(),
-    mtime: reader.readLong(),
-    version: reader.readInt(),
-    cversion: reader.readInt(),
-    aversion: reader.readInt(),
-    ephemeralOwner: reader.readLongBits(),
-    dataLength: reader.readInt(),
-    numChildren: reader.readInt(),
-    pzxid: reader.readLong(),
-  }),
+  decode: (reader) =>
+    withBigintsAsText({
+      czxid: reader.readLong(),
+      mzxid: reader.readLong(),
+      ctime: reader.readLong(),
+      mtime: reader.readLong(),
+      version: reader.readInt(),
+      cversion: reader.readInt(),
+      aversion: reader.readInt(),
+      ephemeralOwner: reader.readLongBits(),
+      dataLength: reader.readInt(),
+      numChildren: reader.readInt(),
+      pzxid: reader.readLong(),
+    }),
 }
 
 /** Bytes of a Stat on the wire. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import type { SessionId } from '@quorate/protocol'
-import { ZooKeeper, type ZooKeeperOptions } from '../src/index.ts'
-import { FakeWorld } from './support/fake-world.ts'
+import { ZooKeeper, type ZooKeeperOptions } from '../../src/index.ts'
+import { FakeWorld } from '../support/fake-world.ts'
 
 const password = new Uint8Array(16)
 
@@ -24,6 +24,12 @@ describe('a client is not made with', () => {
     'a deadline without an end': [{ deadlineMs: Infinity }, /deadlineMs .* is Infinity/],
     'an empty default ACL': [{ defaultAcl: [] }, /defaultAcl must be a list/],
     'a default ACL that is text': [{ defaultAcl: ['auth::cdrwa'] }, /defaultAcl must be a list/],
+    'an unknown policy for expiry': [
+      { onExpired: 'reconnect' },
+      /onExpired must be 'end', 'renew'/,
+    ],
+    'a flag that is text': [{ readOnly: 'false' }, /readOnly must be true or false/],
+    'a number in place of the options': [30_000, /options of ZooKeeper must be an object/],
     'no room for calls': [{ pendingMax: 0 }, /pendingMax .* is 0/],
   }
   for (const [name, [options, message]] of Object.entries(refused))
