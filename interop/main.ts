@@ -16,6 +16,7 @@ const runs: ProgramTable = {
   damage: { script: 'damage/main.ts', summary: 'the outcome of each kind of damage' },
   differential: { script: 'differential/main.ts', summary: "replies compared with ZooKeeper's" },
   faults: { script: 'faults/main.ts', summary: 'cut links, kills, and full or slow disks' },
+  firings: { script: 'firings/main.ts', summary: 'a scheduled job in five replicas' },
   kills: { script: 'kills/main.ts', summary: 'all recipes while processes are killed' },
   migration: { script: 'mixed/migration/main.ts', summary: 'from ZooKeeper and back, under load' },
   partitions: { script: 'partitions/main.ts', summary: 'recipes while units move' },

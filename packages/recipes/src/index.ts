@@ -108,3 +108,11 @@ export {
   type MemberStatus,
 } from './detector/failure-detector.ts'
 export { Heartbeat, heartbeat, type HeartbeatOptions } from './detector/heartbeat.ts'
+export type { Firing, FiringOutcome } from './firing/firing-record.ts'
+export {
+  type FiringKey,
+  type OncePerFiring,
+  oncePerFiring,
+  type OncePerFiringOptions,
+  type RunningFiring,
+} from './firing/once-per-firing.ts'

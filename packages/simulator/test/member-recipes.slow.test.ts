@@ -19,6 +19,7 @@ const told = {
   barrierTold: 8,
   barrierEntered: 2,
   barrierLeft: 2,
+  fired: 10,
   rested: 6,
 }
 

@@ -18,6 +18,8 @@ export type ScriptErrorCode =
   | 'LOCK_TIMEOUT'
   /** The lock or leadership was lost or not renewed in time. The command was stopped. */
   | 'LOCK_LOST'
+  /** The key in `--once` is older than the 50 that are remembered, so the command was not run. Use keys that increase with time. */
+  | 'FIRING_TOO_OLD'
   /** The command after `--` was not found. */
   | 'COMMAND_NOT_FOUND'
   /** The command after `--` cannot be executed. */

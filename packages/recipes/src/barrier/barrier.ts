@@ -45,7 +45,7 @@ export class Barrier {
   }
 
   #limit(op: string, options: CallOptions): Limit {
-    return new Limit(this.#client.world.clock, options, { op, path: this.path })
+    return Limit.ofCall(this.#client.world, options, { op, path: this.path })
   }
 }
 

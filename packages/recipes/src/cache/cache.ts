@@ -87,7 +87,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   constructor(zk: BytesClient, path: string, { codec, scope, nodesMax }: CacheSettings<V>) {
     this.path = path
     this.#zk = zk
-    this.#condition = new Condition(zk.world.clock, path)
+    this.#condition = new Condition(zk.world, path)
     this.#setbacks = new Setbacks(zk.world, `The cache of ${path}`)
     this.#copy = new LocalCopy(codec, {
       stored: () => this.#checkSize(nodesMax),
@@ -159,7 +159,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
    * @returns the new {@link zxid}
    */
   async sync(options: CallOptions = {}): Promise<Zxid> {
-    using limit = new Limit(this.#zk.world.clock, options, { op: 'sync', path: this.path })
+    using limit = Limit.ofCall(this.#zk.world, options, { op: 'sync', path: this.path })
     await limit.resultOf(this.#zk.sync(this.path, limit.call))
     return await this.#reach(limit)
   }
@@ -170,7 +170,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
    * @returns the new {@link zxid}
    */
   async caughtUp(options: CallOptions = {}): Promise<Zxid> {
-    using limit = new Limit(this.#zk.world.clock, options, { op: 'caughtUp', path: this.path })
+    using limit = Limit.ofCall(this.#zk.world, options, { op: 'caughtUp', path: this.path })
     return await this.#reach(limit)
   }
 

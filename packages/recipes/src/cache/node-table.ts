@@ -5,6 +5,7 @@
  * change.
  */
 import type { Stat, Zxid } from '@quorate/client/core'
+import { withBigintsAsText } from '@quorate/client/internal-core'
 import { parentOf } from '../foundation/container.ts'
 import type { CachedNode } from './cache-change.ts'
 
@@ -34,6 +35,10 @@ export class TableNode<V> implements CachedNode<V> {
     this.ephemeralOwner = read.stat.ephemeralOwner
     this.#mtime = read.stat.mtime
     this.seenIn = seenIn
+  }
+
+  static {
+    withBigintsAsText(this.prototype)
   }
 
   /** Whether the Stat describes this version. The time tells it from that of another history with the same zxids, as after a restore. */

@@ -264,7 +264,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   #limit(op: string, options: CallOptions): Limit {
-    return new Limit(this.#zk.world.clock, options, { op, path: this.path })
+    return Limit.ofCall(this.#zk.world, options, { op, path: this.path })
   }
 
   async #follow(): Promise<void> {

@@ -165,7 +165,7 @@ export class AtomicValue<V> {
   }
 
   #limit(op: string, options: CallOptions): Limit {
-    return new Limit(this.#zk.world.clock, options, { op, path: this.path })
+    return Limit.ofCall(this.#zk.world, options, { op, path: this.path })
   }
 
   #write(stat: Stat, value: V, limit: Limit): Promise<Stat | undefined> {

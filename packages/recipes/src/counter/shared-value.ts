@@ -168,6 +168,6 @@ export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   #limit(op: string, options: CallOptions): Limit {
-    return new Limit(this.#zk.world.clock, options, { op, path: this.path })
+    return Limit.ofCall(this.#zk.world, options, { op, path: this.path })
   }
 }

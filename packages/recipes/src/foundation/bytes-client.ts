@@ -3,6 +3,7 @@
  * readable by other recipes, including those of Curator and kazoo.
  */
 import type { ZooKeeper } from '@quorate/client/core'
+import { callerOf } from '@quorate/client/internal-core'
 
 /** A `ZooKeeper` client with any codec. */
 export type AnyZooKeeper = Pick<ZooKeeper, 'chroot'>
@@ -16,6 +17,11 @@ export function bytesClient(zk: AnyZooKeeper): BytesClient {
   let client = clientsByOrigin.get(zk)
   if (client === undefined) {
     client = zk.chroot('/', { codec: 'bytes' })
+    // The test kit shows applications a clock that follows fake timers. Recipes need the clock of the session.
+    Object.defineProperty(client, 'world', {
+      value: callerOf(client).shared.world,
+      configurable: true,
+    })
     clientsByOrigin.set(zk, client)
   }
   return client

@@ -1,5 +1,5 @@
 /** Lets callers wait for a condition, each with its own signal and deadline. */
-import type { CallOptions, Clock } from '@quorate/client/core'
+import type { CallOptions, World } from '@quorate/client/core'
 import { Limit } from './limit.ts'
 
 interface Waiter {
@@ -8,19 +8,19 @@ interface Waiter {
 }
 
 export class Condition {
-  readonly #clock: Clock
+  readonly #world: World
   readonly #path: string
   readonly #waiters = new Set<Waiter>()
   #end: { readonly error: unknown } | undefined
 
-  constructor(clock: Clock, path: string) {
-    this.#clock = clock
+  constructor(world: World, path: string) {
+    this.#world = world
     this.#path = path
   }
 
   /** @throws the limit's error, or what {@link fail} was given */
   async until(isMet: () => boolean, op: string, options: CallOptions = {}): Promise<void> {
-    using limit = new Limit(this.#clock, options, { op, path: this.#path })
+    using limit = Limit.ofCall(this.#world, options, { op, path: this.#path })
     await this.within(limit, isMet)
   }
 

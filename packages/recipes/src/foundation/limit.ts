@@ -10,8 +10,10 @@ import {
   type Alarm,
   type CallOptions,
   type Clock,
+  type World,
   ZooKeeperError,
 } from '@quorate/client/core'
+import { callRules, OptionTable } from '@quorate/client/internal-core'
 import { type AbortSource, abortSource, onAbort, type Signal } from './abort-source.ts'
 import { optionsClock } from './options-clock.ts'
 import { codeOf, mayHaveBeenApplied } from './outcome.ts'
@@ -21,6 +23,8 @@ export interface Subject {
   readonly op: string
   readonly path: string
 }
+
+export const callOptions: OptionTable<CallOptions> = new OptionTable(callRules)
 
 export class Limit implements Disposable {
   readonly clock: Clock
@@ -39,6 +43,21 @@ export class Limit implements Disposable {
       })
     if (signal !== undefined)
       this.until(signal, () => new ZooKeeperError('Aborted', { ...subject, cause: signal.reason }))
+  }
+
+  /**
+   * The limit of a job that the application has called with these options.
+   * @param table the rules for the options, if the call has more than those of every call
+   * @throws ZooKeeperError BadArguments
+   */
+  static ofCall(
+    world: World,
+    options: CallOptions,
+    subject: Subject,
+    table: OptionTable<CallOptions> = callOptions,
+  ): Limit {
+    table.check(options, subject.op, world)
+    return new Limit(world.clock, options, subject)
   }
 
   get signal(): Signal {

@@ -7,6 +7,11 @@ export type RecipeErrorCode =
   /** An update lost to concurrent writers in each of `attemptsMax` attempts. It changed nothing. */
   | 'Contended'
   /**
+   * A firing is older than the 50 that its job remembers, so it may have run already. Check the clock of this machine, and use keys that
+   * increase with time.
+   */
+  | 'FiringTooOld'
+  /**
    * ACLs prevented the configuration recipe from writing or reading a version in its history. The error appears as a process warning and in
    * `historyProblem`. Its message has the remedy.
    */

@@ -103,7 +103,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     this.#items = [...new Set(options.items)].toSorted(byCodeUnits)
     this.#settleMs = options.settleMs ?? settleMsDefault
     this.#divide = options.divide ?? dealt
-    this.#condition = new Condition(zk.world.clock, path)
+    this.#condition = new Condition(zk.world, path)
     this.#changedAtMs = optionsClock(zk.world.clock).nowMs()
     this.#setbacks = new Setbacks(zk.world, `The partitioner on ${path}`)
     this.#party = party(zk, childPath(path, 'party'), { shallow: true })
@@ -123,8 +123,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
    * @throws Error if the partitioner is closed
    */
   async next(options: CallOptions = {}): Promise<Share> {
-    const { clock } = this.#zk.world
-    using limit = new Limit(clock, options, { op: 'next', path: this.path })
+    using limit = Limit.ofCall(this.#zk.world, options, { op: 'next', path: this.path })
     limit.until(this.#closing.signal, () => this.#closing.signal.reason)
     await this.#giveBack(limit)
     this.#refusedAtMs = Infinity

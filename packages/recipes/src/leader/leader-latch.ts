@@ -82,7 +82,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     this.#zk = zk
     this.#client = bytesClient(zk)
     this.#options = options
-    this.#election = new Condition(this.#client.world.clock, path)
+    this.#election = new Condition(this.#client.world, path)
   }
 
   /**
@@ -234,6 +234,6 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   }
 
   #limit(op: string, options: CallOptions): Limit {
-    return new Limit(this.#client.world.clock, options, { op, path: this.path })
+    return Limit.ofCall(this.#client.world, options, { op, path: this.path })
   }
 }

@@ -106,7 +106,7 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
     try {
       const { signal } = stop
       const mutex = new Mutex(this.#zk, this.path, this.#options)
-      const node = await mutex.reach({ ...this.#options, signal }, () => (this.#hasRun = true))
+      const node = await mutex.reach({ signal }, () => (this.#hasRun = true))
       await using held = new HeldLock(this.#zk, node)
       this.#leadership = { stop }
       hasFailed = true

@@ -3,12 +3,19 @@
  *
  * Layout: Curator's LeaderSelector, a mutex with the id as data; with `layout: 'kazoo'` kazoo's Election.
  */
-import type { CallOptions, ClientCodec, ZooKeeper, Zxid } from '@quorate/client/core'
+import {
+  type CallOptions,
+  callOptionsOf,
+  type ClientCodec,
+  type ZooKeeper,
+  type Zxid,
+} from '@quorate/client/core'
+import { callRules, OptionTable } from '@quorate/client/internal-core'
 import { abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import type { GuardedWriter } from '../lock/guarded-writer.ts'
 import type { HeldLock } from '../lock/held-lock.ts'
-import type { LockOptions } from '../lock/lock.ts'
+import { type LockOptions, lockRules } from '../lock/lock.ts'
 import { Mutex } from '../lock/mutex.ts'
 
 /** The argument of a leader task. */
@@ -37,6 +44,8 @@ export interface Leadership<C extends ClientCodec> {
  */
 export type LeaderOptions = LockOptions & CallOptions
 
+const leaderOptions = new OptionTable<LeaderOptions>({ ...lockRules, ...callRules })
+
 /**
  * Waits for leadership, runs `task`, and releases the leadership when the task ends.
  * @returns the task's result, even if its signal was aborted
@@ -49,7 +58,8 @@ export async function runAsLeader<C extends ClientCodec, R>(
   task: (leadership: Leadership<C>) => Promise<R> | R,
   options: LeaderOptions = {},
 ): Promise<R> {
-  await using held = await new Mutex(zk, path, options).acquire(options)
+  leaderOptions.check(options, 'runAsLeader', zk.world)
+  await using held = await new Mutex(zk, path, options).acquire(callOptionsOf(options))
   return await carryOut(held, task, options.signal)
 }
 

@@ -97,8 +97,7 @@ export class GuardedWriter<C extends ClientCodec> {
     path: string,
     options: Omit<DeleteOptions, 'recursive' | 'batchSize'> = {},
   ): Promise<void> {
-    const { version = -1 } = options
-    await this.commit((writes) => writes.delete(path, { version }), callOptionsOf(options))
+    await this.commit((writes) => writes.delete(path, options), callOptionsOf(options))
   }
 
   /**

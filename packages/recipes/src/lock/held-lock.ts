@@ -83,7 +83,7 @@ export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
    */
   async release(options: CallOptions = {}): Promise<void> {
     const { path } = this
-    using limit = new Limit(this.#node.zk.world.clock, options, { op: 'release', path })
+    using limit = Limit.ofCall(this.#node.zk.world, options, { op: 'release', path })
     willBeReleased(this)
     this.#release = this.#release?.catch(() => this.#node.remove()) ?? this.#giveBack()
     await limit.join(this.#release)

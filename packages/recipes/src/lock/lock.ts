@@ -1,5 +1,6 @@
 /** What all locks have in common. */
 import type { CallOptions, ClientCodec } from '@quorate/client/core'
+import { ofType, oneOf, type Rules } from '@quorate/client/internal-core'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import type { LossPolicy } from '../foundation/own-node.ts'
 import type { HeldLock } from './held-lock.ts'
@@ -26,6 +27,12 @@ export interface LockOptions {
    * in both layouts, but each of those libraries recognizes only its own by default.
    */
   readonly layout?: LockLayout
+}
+
+export const lockRules: Rules<LockOptions> = {
+  id: ofType('string'),
+  lossPolicy: oneOf('lease', 'session'),
+  layout: oneOf('curator', 'kazoo'),
 }
 
 /** The library whose node names a lock uses. */

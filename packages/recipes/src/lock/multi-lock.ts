@@ -106,7 +106,7 @@ export class MultiLock<C extends ClientCodec = 'utf8'> {
 
   #limit(op: string, options: CallOptions): Limit {
     const path = this.#locks.map((lock) => lock.path).join(' and ')
-    return new Limit(bytesClient(this.#zk).world.clock, options, { op, path })
+    return Limit.ofCall(bytesClient(this.#zk).world, options, { op, path })
   }
 }
 

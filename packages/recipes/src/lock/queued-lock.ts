@@ -74,7 +74,7 @@ export class QueuedLock<C extends ClientCodec> implements Lock<C> {
   }
 
   #limit(op: string, options: CallOptions): Limit {
-    return new Limit(this.#client.world.clock, options, { op, path: this.path })
+    return Limit.ofCall(this.#client.world, options, { op, path: this.path })
   }
 
   #place(): Place {

@@ -53,7 +53,7 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
     const { id, layout, lossPolicy } = this.#options
     const { path } = held
     held.check()
-    using limit = new Limit(this.#client.world.clock, options, { op: 'downgrade', path })
+    using limit = Limit.ofCall(this.#client.world, options, { op: 'downgrade', path })
     const { name, prefixOf } = reading(layout)
     const place = path.slice(path.lastIndexOf(writing(layout).name) + writing(layout).name.length)
     codeProbe('lock.downgrade-begins')

@@ -147,6 +147,6 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   }
 
   #limit(op: string, options: AcquireOptions): Limit {
-    return new Limit(bytesClient(this.#zk).world.clock, options, { op, path: this.path })
+    return Limit.ofCall(bytesClient(this.#zk).world, options, { op, path: this.path })
   }
 }

@@ -183,7 +183,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
   }
 
   #limit(op: string, options: CallOptions): Limit {
-    return new Limit(this.#client.world.clock, options, { op, path: this.path })
+    return Limit.ofCall(this.#client.world, options, { op, path: this.path })
   }
 }
 

@@ -117,7 +117,7 @@ export class PersistentNode<V> implements AsyncDisposable {
     this.path = path
     this.#zk = zk
     this.#settings = settings
-    this.#condition = new Condition(zk.world.clock, path)
+    this.#condition = new Condition(zk.world, path)
     this.#wanted = { bytes: this.#encode(value) }
     this.#keeping = this.#keep()
   }

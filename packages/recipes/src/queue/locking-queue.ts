@@ -40,7 +40,14 @@ import { RecipeError } from '../foundation/recipe-error.ts'
 import { endBlock, givingUpSession } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { orderByPriority, priorityName } from './priority.ts'
-import { decodeItem, itemCodec, type PutOptions, putItem, type QueueOptions } from './queue.ts'
+import {
+  decodeItem,
+  itemCodec,
+  type PutOptions,
+  putOptions,
+  putItem,
+  type QueueOptions,
+} from './queue.ts'
 import { WaitingNames } from './waiting-names.ts'
 
 /**
@@ -90,12 +97,12 @@ export class LockingQueue<V> {
    * @throws ZooKeeperError InvalidValue if the codec rejects the value, BadArguments for an invalid
    *   priority, or an error with `applied: 'unknown'`, after which a retry may add a duplicate
    */
-  async put(value: V, { priority, ...options }: PutOptions = {}): Promise<void> {
+  async put(value: V, options: PutOptions = {}): Promise<void> {
     const bytes = encodeValue(this.#codec, this.path, value)
-    using limit = new Limit(this.#zk.world.clock, options, { op: 'put', path: this.path })
+    using limit = Limit.ofCall(this.#zk.world, options, { op: 'put', path: this.path }, putOptions)
     await putItem(
       this.#zk,
-      childPath(this.#entries, priorityName(this.path, priority)),
+      childPath(this.#entries, priorityName(this.path, options.priority)),
       bytes,
       limit,
     )
@@ -126,7 +133,7 @@ export class LockingQueue<V> {
   }
 
   #limit(options: CallOptions): Limit {
-    return new Limit(this.#zk.world.clock, options, { op: 'take', path: this.path })
+    return Limit.ofCall(this.#zk.world, options, { op: 'take', path: this.path })
   }
 
   async #next(limit: Limit): Promise<TakenItem<V> | undefined> {

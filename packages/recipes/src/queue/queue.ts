@@ -16,6 +16,7 @@ import {
   valueCodecOf,
   type ValueOf,
 } from '@quorate/client/core'
+import { callRules, checkedOnUse, OptionTable } from '@quorate/client/internal-core'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'
 import { ensurePersistent, nameOf } from '../foundation/container.ts'
@@ -46,6 +47,11 @@ export interface PutOptions extends CallOptions {
   /** An integer from 0 to 999. Lower numbers are taken first. Default 100. */
   readonly priority?: number
 }
+
+export const putOptions: OptionTable<PutOptions> = new OptionTable({
+  priority: checkedOnUse,
+  ...callRules,
+})
 
 /** Returns a first-in, first-out queue. Compatible with Curator's SimpleDistributedQueue. */
 export function queue<C extends CodecChoice = 'utf8'>(
@@ -133,7 +139,7 @@ export class Queue<V, P extends CallOptions = CallOptions> {
   async put(value: V, options: P = {} as P): Promise<void> {
     const { path } = this
     const bytes = encodeValue(this.#settings.codec, path, value)
-    using limit = new Limit(this.#zk.world.clock, options, { op: 'put', path })
+    using limit = Limit.ofCall(this.#zk.world, options, { op: 'put', path }, putOptions)
     await putItem(this.#zk, childPath(path, this.#settings.nameOf(options)), bytes, limit)
   }
 
@@ -167,7 +173,7 @@ export class Queue<V, P extends CallOptions = CallOptions> {
   }
 
   #limit(options: CallOptions): Limit {
-    return new Limit(this.#zk.world.clock, options, { op: 'take', path: this.path })
+    return Limit.ofCall(this.#zk.world, options, { op: 'take', path: this.path })
   }
 
   async #next(limit: Limit): Promise<Claim | undefined> {

@@ -47,7 +47,7 @@ export class WaitingNames {
   constructor(zk: BytesClient, settings: NamesSettings) {
     this.#zk = zk
     this.#settings = settings
-    this.#condition = new Condition(zk.world.clock, settings.path)
+    this.#condition = new Condition(zk.world, settings.path)
   }
 
   /** Wakes the waiters, because more items may be available. */

@@ -8,6 +8,7 @@ import { VoterChanges } from './autopilot/voter-changes.ts'
 import { AcknowledgedWrites } from './consensus/acknowledged-writes.ts'
 import { ApacheLearners } from './consensus/apache-learners.ts'
 import { AppliedOnce } from './consensus/applied-once.ts'
+import { SingleFirings } from './recipes/single-firings.ts'
 import { BarrierPassages } from './recipes/barrier-passages.ts'
 import type { Checker } from './checker.ts'
 import { ClientPromises } from './client-promises.ts'
@@ -51,6 +52,7 @@ import { SessionLifetimes } from './sessions/session-lifetimes.ts'
 import { SessionMoves } from './sessions/session-moves.ts'
 import { SharedData } from './recipes/shared-data.ts'
 import { doubleBarrierRoot } from '../client/jobs/barrier-job.ts'
+import { firingPath } from '../client/jobs/firing-job.ts'
 import { configPath, firstSetting, settingText } from '../client/jobs/config-job.ts'
 import { memberRoot } from '../client/jobs/member-job.ts'
 import { partitionItems, partitionPath } from '../client/jobs/partition-job.ts'
@@ -155,5 +157,6 @@ export function recipeCheckers(committed: CommittedTree): readonly Checker[] {
     new PartitionShares(committed, { path: partitionPath, items: partitionItems }),
     new ConfigVersions(committed, { path: configPath, first: settingText(firstSetting) }),
     new BarrierPassages(committed, { root: doubleBarrierRoot }),
+    new SingleFirings(committed.history, { path: firingPath }),
   ]
 }

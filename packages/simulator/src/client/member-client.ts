@@ -1,7 +1,7 @@
 /**
  * A process that uses all membership recipes on the real client library. It maintains nodes, joins a group and a party, registers a
- * service, sends heartbeats, shares items, a configuration and a value, and waits at barriers. Each of these is a separate job (`jobs/`).
- * It reports the recipes' results to the checkers, and its socket is tapped like that of every real client.
+ * service, sends heartbeats, shares items, a configuration and a value, waits at barriers and runs a scheduled job. Each of these is a
+ * separate job (`jobs/`). It reports the recipes' results to the checkers, and its socket is tapped like that of every real client.
  *
  * 1. After losing a session, some processes renew it on the same client object, and others create a new client.
  * 2. When asked to stop, the process makes no more changes and stays a member. After {@link restMs} it reports its view. All member
@@ -16,6 +16,7 @@ import { BarrierJob } from './jobs/barrier-job.ts'
 import { ConfigJob } from './jobs/config-job.ts'
 import { DetectorJob } from './jobs/detector-job.ts'
 import { DiscoveryJob } from './jobs/discovery-job.ts'
+import { FiringJob } from './jobs/firing-job.ts'
 import { GroupJob } from './jobs/group-job.ts'
 import { keepPersistentNode, keepTtlNode } from './jobs/kept-node-job.ts'
 import type { JobParts, MemberJob } from './jobs/member-job.ts'
@@ -77,6 +78,7 @@ export class MemberClient extends JobProcess {
       new BarrierJob(parts),
       new PartyJob(parts),
       new SharedValueJob(parts),
+      new FiringJob(parts),
     ]
   }
 

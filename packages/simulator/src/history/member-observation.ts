@@ -121,6 +121,15 @@ export interface BarrierLeft {
   readonly from: Zxid
 }
 
+/** A process has started a scheduled job, or was told that the firing belongs to another. It tries each key once under one `id`. */
+export interface Fired {
+  readonly type: 'fired'
+  readonly client: string
+  readonly id: string
+  readonly key: string
+  readonly hasRun: boolean
+}
+
 /** What a process sees after a period without changes. */
 export interface Rested {
   readonly type: 'rested'
@@ -153,5 +162,6 @@ export type MemberObservation =
   | BarrierReported
   | BarrierEntered
   | BarrierLeft
+  | Fired
   | Rested
   | MemberEnded

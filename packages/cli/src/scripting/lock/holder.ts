@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeperError } from '@quorate/client'
 import { mayPass, refusalOf, Setbacks } from '@quorate/client/internal-core'
-import { type HeldLock, type LockLayout, Mutex } from '@quorate/recipes'
+import { type FiringOutcome, type HeldLock, type LockLayout, Mutex } from '@quorate/recipes'
 import type { Client } from '../../connection/tool-session.ts'
 import type { Messages } from '../../terminal/messages.ts'
 import { withoutDeadline } from '../script-command.ts'
@@ -11,6 +11,7 @@ import { Job, signalExitCode } from './job.ts'
 import { controlSignals, endingSignals, onSignals } from './job-signals.ts'
 import { Lease } from './lease.ts'
 import { ensurePersistent } from './lock-path.ts'
+import { OnceClaim } from './once.ts'
 
 export interface HolderOptions {
   readonly path: string
@@ -22,6 +23,8 @@ export interface HolderOptions {
   readonly waitMs: number | undefined
   /** Empty if there is none. */
   readonly command: readonly string[]
+  /** The firing to claim. If another process has claimed it, nothing is run. */
+  readonly onceKey?: string | undefined
 }
 
 type Held = HeldLock<'bytes'>
@@ -37,6 +40,7 @@ export class Holder {
   readonly #interruption = Promise.withResolvers<void>()
   #signal: NodeJS.Signals | undefined
   #job: Job | undefined
+  #outcome: FiringOutcome = 'skipped'
 
   constructor(zk: Client, options: HolderOptions, messages: Messages) {
     this.#zk = zk
@@ -51,15 +55,25 @@ export class Holder {
    */
   async run(announce: (held: Held) => void): Promise<number> {
     using _ = onSignals([...endingSignals, ...controlSignals()], (name) => this.#signalled(name))
+    const { path, id, onceKey: key } = this.#options
+    let won: OnceClaim | undefined
     try {
+      if (key !== undefined) {
+        const claim = new OnceClaim(this.#zk, { path, id, key }, this.#messages)
+        const isWon = await Promise.race([claim.take(), this.#interruption.promise])
+        if (!isWon) return this.#signal === undefined ? 0 : signalExitCode(this.#signal)
+        won = claim
+      }
       const held = await this.#acquire()
       if (held === undefined || this.#signal !== undefined) return signalExitCode(this.#signal!)
       const exitCode = await this.#hold(held, announce)
+      if (exitCode === 0) this.#outcome = 'succeeded'
       await held.release({ deadlineMs: this.#zk.timeout }).catch(() => {
         this.#messages.warn(`The ${this.#options.subject} will be released when its session ends.`)
       })
       return exitCode
     } finally {
+      await won?.record(this.#outcome)
       // Ending the session removes any node that is left. The servers may be unreachable, and then they expire it.
       await this.#zk.close({ deadlineMs: closeAfterFailureMs })
     }
@@ -132,6 +146,7 @@ export class Holder {
     let exitCode: number | undefined
     if (lease.problem === undefined) {
       announce(held)
+      this.#outcome = 'failed'
       exitCode = await (command.length === 0
         ? Promise.race([this.#interruption.promise.then(() => 0), lease.ending])
         : this.#runCommand(held, lease))

@@ -21,6 +21,7 @@ import { exitCodesWith, ScriptError } from '../script-error.ts'
 import { Holder, type HolderOptions } from './holder.ts'
 import { closeUnwantedDebugger, controlSignals, onSignals } from './job-signals.ts'
 import { checkLockAcl, isMoreOpen } from './lock-path.ts'
+import { firingKey } from './once.ts'
 
 interface HoldArguments extends ScriptArguments, HolderOptions {
   readonly sessionTimeoutMs: number
@@ -82,17 +83,32 @@ this prints the token and holds the lock until it is interrupted.`,
     operandsMax: Infinity,
     options: {
       id: { value: 'NAME', help: 'the name that others see for this holder (default: HOST:PID)' },
+      once: {
+        value: 'KEY',
+        read: firingKey,
+        help: 'run COMMAND only if nobody has claimed KEY at PATH before, and otherwise exit with 0; keys must increase with time, as dates do',
+      },
       ...holdOptions,
     },
-    examples: ['/locks/migrate -- ./migrate.sh', '/locks/report --wait 0 -- make report'],
+    examples: [
+      '/locks/migrate -- ./migrate.sh',
+      '/locks/report --wait 0 -- make report',
+      '/jobs/report --once "$(date -u +%F)" -- make report',
+    ],
     exitCodes: holdExitCodes,
     normalize: withCommandChecked,
-    parse: (values, operands, { given, trailing }): HoldArguments => ({
-      ...holdArgumentsOf(values, ownOperands(operands, trailing, 1), given),
-      subject: 'lock',
-      id: values.id ?? defaultId,
-      command: trailing,
-    }),
+    parse(values, operands, { given, trailing }): HoldArguments {
+      const own = ownOperands(operands, trailing, 1)
+      if (values.once !== undefined && trailing.length === 0)
+        throw new Error('--once needs a command after --')
+      return {
+        ...holdArgumentsOf(values, own, given),
+        subject: 'lock',
+        id: values.id ?? defaultId,
+        command: trailing,
+        onceKey: values.once,
+      }
+    },
   }),
   hold,
 )

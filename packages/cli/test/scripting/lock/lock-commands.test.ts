@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, describe, it } from 'node:test'
 import { ZooKeeperError } from '@quorate/client'
-import { Mutex } from '@quorate/recipes'
+import { Mutex, oncePerFiring } from '@quorate/recipes'
 import { startServer } from '@quorate/testkit'
 import { until } from '../../../../../harness/wait.ts'
 import { quorate } from '../../../src/commands.ts'
@@ -66,5 +66,49 @@ describe('lock and elect', { timeout: 60_000 }, () => {
   it("create a persistent path in kazoo's layout", async () => {
     await run('lock /kazoo --layout kazoo -- true')
     assert.deepEqual(await zk.nodeType('/kazoo'), { type: 'persistent' })
+  })
+})
+
+function lastOf(path: string) {
+  return oncePerFiring(zk, path).last()
+}
+
+describe('lock --once', { timeout: 60_000 }, () => {
+  const silent = { code: 0, output: '', notices: [] }
+
+  it('runs the command for one of the callers with a key, and records how it ended', async () => {
+    const runs = await Promise.all([1, 2, 3].map(() => run('lock /once --id me --once 1 -- false')))
+    assert.deepEqual(
+      runs.map(({ code }) => code).toSorted((a, b) => a - b),
+      [0, 0, 1],
+    )
+    assert.deepEqual(await lastOf('/once'), { key: '1', id: 'me', outcome: 'failed' })
+    assert.deepEqual(await run('lock /once --once 1 -- false'), silent)
+    assert.deepEqual(await run('lock /once --once 2 -- true'), silent)
+    assert.equal((await lastOf('/once'))?.outcome, 'succeeded')
+  })
+
+  it('waits for an earlier run, or skips the firing with --wait 0', async () => {
+    const held = await new Mutex(zk, '/long').acquire()
+    assert.equal((await run('lock /long --once 1 --wait 0 -- true')).code, 124)
+    assert.equal((await lastOf('/long'))?.outcome, 'skipped')
+    const waiter = run('lock /long --once 2 -- false')
+    await until(async () => (await zk.children('/long')).length === 3)
+    assert.deepEqual(await run('lock /long --once 2 -- false'), silent)
+    await held.release()
+    assert.equal((await waiter).code, 1)
+  })
+
+  it('fails for a key that is older than the remembered ones', async () => {
+    for (let key = 10; key <= 60; key++) await oncePerFiring(zk, '/old').claim(key)
+    const { code, notices } = await run('lock /old --once 9 -- true')
+    assert.equal(code, 1)
+    assert.match(notices.join(), /may have run already.*FIRING_TOO_OLD/)
+  })
+
+  it('refuses an empty key or a missing command, and claims nothing', async () => {
+    assert.equal((await run('lock /unused --once= -- true')).code, 2)
+    assert.equal((await run('lock /unused --once 1')).code, 2)
+    assert.equal(await zk.exists('/unused'), null)
   })
 })

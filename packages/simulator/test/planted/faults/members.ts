@@ -26,6 +26,31 @@ const barrierFaults: readonly PlantedFault[] = [
   },
 ]
 
+const firingFaults: readonly PlantedFault[] = [
+  {
+    name: 'firing-claimed-blindly',
+    explanation: 'The claim of a firing overwrites a claim that another process has just made.',
+    edits: [
+      {
+        file: 'recipes/src/firing/firing-node.ts',
+        original: '{ version: found.version, ...limit.call }',
+        planted: 'limit.call',
+      },
+    ],
+  },
+  {
+    name: 'firing-run-by-all',
+    explanation: 'A process runs a firing although the claim in the record is not its own.',
+    edits: [
+      {
+        file: 'recipes/src/firing/once-per-firing.ts',
+        original: 'return firings.some((it) => it.claim === claim)',
+        planted: 'return firings.some((it) => it.key === key)',
+      },
+    ],
+  },
+]
+
 const nodeFaults: readonly PlantedFault[] = [
   {
     name: 'closed-node-stays',
@@ -108,9 +133,11 @@ const multiLockFault: PlantedFault = {
 }
 
 export const memberFaults: readonly PlantedFault[] = [
-  ...[...barrierFaults, ...nodeFaults, ...shareFaults, ...configFaults].map((fault) => ({
-    ...fault,
-    hasMembers: true,
-  })),
+  ...[...barrierFaults, ...firingFaults, ...nodeFaults, ...shareFaults, ...configFaults].map(
+    (fault) => ({
+      ...fault,
+      hasMembers: true,
+    }),
+  ),
   multiLockFault,
 ]

@@ -1,0 +1,45 @@
+/** One replica of a service with a job that fires every second. It prints one line for each event: the key, and what has happened. */
+import { ZooKeeper, type ZooKeeperError } from '@quorate/client'
+import { oncePerFiring } from '@quorate/recipes'
+
+const [servers, skewMs, sessionTimeoutMs] = process.argv.slice(2)
+const nowMs = (): number => Date.now() + Number(skewMs)
+
+const zk = new ZooKeeper(servers, { timeout: Number(sessionTimeoutMs), onExpired: 'renew' })
+const job = oncePerFiring(zk, '/jobs/every-second')
+const running = new Set<Promise<void>>()
+let timer: NodeJS.Timeout
+
+async function fire(key: number): Promise<void> {
+  try {
+    if (!(await job.run(key, () => console.log(`${key} ran`)))) console.log(`${key} left`)
+  } catch (error) {
+    const { code, applied } = error as ZooKeeperError
+    console.log(`${key} ${applied === 'unknown' ? 'unknown' : 'failed'} ${code}`)
+  }
+}
+
+/** As with cron, the firings that pass while the process is paused are not made up for. */
+function scheduleAfter(last: number): void {
+  const key = Math.max(last + 1, Math.ceil(nowMs() / 1_000))
+  timer = setTimeout(
+    () => {
+      const firing = fire(key).finally(() => running.delete(firing))
+      running.add(firing)
+      scheduleAfter(key)
+    },
+    Math.max(0, key * 1_000 - nowMs()),
+  )
+}
+
+async function stop(): Promise<void> {
+  clearTimeout(timer)
+  await Promise.all(running)
+  await zk.close()
+}
+
+await zk.sync()
+zk.on('renewed', () => console.log('renewed'))
+scheduleAfter(0)
+process.once('SIGTERM', () => void stop())
+console.log('started')

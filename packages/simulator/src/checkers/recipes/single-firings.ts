@@ -1,0 +1,58 @@
+import { OpCode, type TxnBody, utf8Decode } from '@quorate/protocol'
+import type { Fired } from '../../history/member-observation.ts'
+import type { Observation } from '../../history/observation.ts'
+import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import { effectiveBodies } from '../../history/txn-steps.ts'
+import type { Checker } from '../checker.ts'
+
+/**
+ * Each firing of a scheduled job runs in the one process whose claim was committed first.
+ *
+ * 1. No firing runs twice.
+ * 2. A process runs a firing only if the first committed claim is its own.
+ * 3. A process leaves a firing to others only if the first committed claim is another's. Otherwise nobody would run it.
+ */
+export class SingleFirings implements Checker {
+  readonly name = 'single-firings'
+  readonly reads: Checker['reads'] = ['fired']
+  readonly #cursor: CommittedCursor
+  readonly #recordPath: string
+  readonly #claimantByKey = new Map<string, string>()
+  readonly #runnerByKey = new Map<string, string>()
+
+  constructor(history: TxnHistory, { path }: { readonly path: string }) {
+    this.#cursor = new CommittedCursor(history)
+    this.#recordPath = `${path}/firings`
+  }
+
+  observe(observation: Observation): string | undefined {
+    if (observation.type !== 'fired') return undefined
+    for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next())
+      for (const body of effectiveBodies(next.txn)) this.#committed(body)
+    return observation.hasRun ? this.#ran(observation) : this.#left(observation)
+  }
+
+  #committed(body: TxnBody): void {
+    if (body.type !== OpCode.setData || body.path !== this.#recordPath || body.data === null) return
+    const { firings } = JSON.parse(utf8Decode(body.data)) as {
+      readonly firings: readonly { readonly key: string; readonly id: string }[]
+    }
+    for (const { key, id } of firings)
+      if (!this.#claimantByKey.has(key)) this.#claimantByKey.set(key, id)
+  }
+
+  #ran({ id, key }: Fired): string | undefined {
+    const earlier = this.#runnerByKey.get(key)
+    if (earlier !== undefined) return `${id} runs the firing ${key}, which ${earlier} has run`
+    this.#runnerByKey.set(key, id)
+    const claimant = this.#claimantByKey.get(key)
+    if (claimant === id) return undefined
+    return `${id} runs the firing ${key}, which ${claimant ?? 'nobody'} has claimed`
+  }
+
+  #left({ id, key }: Fired): string | undefined {
+    const claimant = this.#claimantByKey.get(key)
+    if (claimant !== undefined && claimant !== id) return undefined
+    return `${id} leaves the firing ${key} to others, but ${claimant ?? 'nobody'} has claimed it`
+  }
+}
