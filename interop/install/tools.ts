@@ -8,6 +8,7 @@ const versionByTool = {
   '@oven/bun-linux-x64-baseline': '1.4.4',
   jest: '30.5.2',
   publint: '0.3.25',
+  sinon: '22.1.0',
   vitest: '5.1.1',
 }
 

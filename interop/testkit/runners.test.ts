@@ -22,7 +22,15 @@ import { ChildProgram } from '../../harness/child-program.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
 import { runProgram } from '../../harness/run-program.ts'
 import { installTool } from '../install/tools.ts'
-import { jest, nodeTest, sampleFor, type Tally, type TestRunner, vitest } from './test-runner.ts'
+import {
+  jest,
+  nodeTest,
+  sampleFor,
+  sinon,
+  type Tally,
+  type TestRunner,
+  vitest,
+} from './test-runner.ts'
 
 /** Less than a client that a test forgot looks for its server. */
 const runTimeoutMs = 30_000
@@ -78,12 +86,12 @@ describe('the test kit in a project of its own', () => {
 
   describe('fake timers do not stop it', () => {
     const sample = ['fake-timers.js']
-    for (const runner of [nodeTest, vitest])
-      test(`under ${runner.name}`, { timeout }, () => passes(runner, 11, sample))
+    for (const runner of [nodeTest, sinon, vitest])
+      test(`under ${runner.name}`, { timeout }, () => passes(runner, 12, sample))
 
     test('under Jest, enabled by its configuration', { timeout }, () => {
       const config = { transform: {}, fakeTimers: { enableGlobally: true } }
-      return passes(withArgs(jest, `--config=${JSON.stringify(config)}`), 11, sample)
+      return passes(withArgs(jest, `--config=${JSON.stringify(config)}`), 12, sample)
     })
 
     test('from the quorate package, under Vitest with a setup file', { timeout }, () => {
@@ -102,7 +110,7 @@ describe('the test kit in a project of its own', () => {
       }
       writeFileSync(join(project, 'setup.js'), "import { vi } from 'vitest'\nvi.useFakeTimers()")
       writeFileSync(join(project, 'early.config.js'), `export default ${JSON.stringify(config)}`)
-      return passes(withArgs(vitest, '--config=early.config.js'), 11, sample)
+      return passes(withArgs(vitest, '--config=early.config.js'), 12, sample)
     })
 
     test('or it explains that node:test mocked them before the import', { timeout }, () =>
@@ -131,7 +139,7 @@ async function makeProject(): Promise<void> {
     args: ['--prefer-offline', '--no-package-lock', ...impatient],
     timeoutMs: 120_000,
   })
-  for (const name of ['vitest', 'jest'] as const)
+  for (const name of ['vitest', 'jest', 'sinon'] as const)
     symlinkSync(installTool(name), join(project, 'node_modules', name))
   // As the guide on testing tells users of Jest; the project is one of ES modules already.
   writeFileSync(join(project, 'jest.config.json'), '{ "transform": {} }\n')

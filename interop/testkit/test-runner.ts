@@ -64,6 +64,22 @@ export const nodeTest: TestRunner = {
   complaint: /asynchronous activity/,
 }
 
+/** Node's runner with Sinon's fake timers. The runner itself needs the real ticks. */
+export const sinon: TestRunner = {
+  ...nodeTest,
+  name: 'sinon',
+  timers: `import sinon from 'sinon'
+    let clock
+    export const timers = {
+      useFakeTimers: () => (clock = sinon.useFakeTimers({ toNotFake: ['nextTick', 'queueMicrotask'] })),
+      useRealTimers: () => clock?.restore(),
+      advanceTimersByTime: (ms) => clock.tick(ms),
+      runAllTimers: () => clock.runAll(),
+      setSystemTime: (ms) => clock.setSystemTime(ms),
+      getTimerCount: () => clock.countTimers(),
+    }`,
+}
+
 export const vitest: TestRunner = {
   name: 'vitest',
   module: 'vitest',

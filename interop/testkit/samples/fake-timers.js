@@ -110,6 +110,21 @@ test('the timers drive the intervals of recipes', async () => {
   if ('clock' in setTimeout) assert.deepEqual((await partitioner.next()).items, ['a'])
 })
 
+test("an alarm on a client's clock goes off in fake or in real time", async () => {
+  await using server = await startServer()
+  const zk = await server.client()
+  using _ = fakeTimers()
+  for (const { world } of [zk, zk.chroot('/app')]) {
+    const sleep = (ms) => new Promise((resolve) => world.clock.wakeAfter(ms, resolve))
+    const slept = sleep(hourMs)
+    timers.advanceTimersByTime(hourMs)
+    await slept
+    await sleep(5)
+  }
+  jump()
+  await zk.create('/still-connected')
+})
+
 test("nodes have the test's date, and certificates the real one", async () => {
   using _ = fakeTimers()
   timers.setSystemTime(hourMs)

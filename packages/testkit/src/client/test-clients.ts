@@ -5,12 +5,13 @@ import {
   type SaslMechanism,
   type StateChange,
   type World,
-  ZooKeeper,
+  type ZooKeeper,
   type ZooKeeperOptions,
 } from '@quorate/client/core'
 import { checkRealTurns } from '../real-turn.ts'
 import { type TestCertificate, TestSecurity } from '../server/test-security.ts'
 import type { ServerAccess } from './end-session.ts'
+import { testClient } from './test-client.ts'
 import { TestWorld } from './test-world.ts'
 
 /** A `ZooKeeper` client with any codec. */
@@ -76,7 +77,7 @@ export class TestClients {
     const transport = tls === undefined ? this.access.transport : tlsTransport(tls)
     const world = new TestWorld({ clock, random, platform, transport })
     const options = sasl === undefined ? plain : { ...plain, sasl: saslMechanism(sasl) }
-    const client = new ZooKeeper<C>(connectString, options, world)
+    const client = testClient<C>(connectString, options, world)
     this.#worldByClient.set(client, world)
     this.#silence(world)
     client.on('state', ({ state }: StateChange) => {

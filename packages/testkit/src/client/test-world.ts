@@ -20,6 +20,7 @@ export class TestWorld implements World {
   readonly clock: Clock
   readonly random: World['random']
   readonly platform: World['platform']
+  readonly bindContext: NonNullable<World['bindContext']> = nodeWorld.bindContext!
   readonly network: CuttableTransport
   #held: (() => void)[] | undefined
 
