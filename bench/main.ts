@@ -32,6 +32,7 @@ const benchmarks: ProgramTable = {
   consensus: { script: 'in-process/consensus.ts', summary: 'the Zab engine alone', ...exposesGc },
   outcomes: { script: 'in-process/outcomes.ts', summary: 'recording write outcomes', ...exposesGc },
   testkit: { script: 'in-process/testkit.ts', summary: 'starting the test kit', ...exposesGc },
+  junit: { script: 'junit/main.ts', summary: "JUnit tests against Curator's TestingServer" },
   fsync: { script: 'fsync/main.ts', summary: 'the limit that disk and sockets set for writes' },
   snapshot: { script: 'in-process/snapshot.ts', summary: 'writing and reading a snapshot' },
   simulator: {

@@ -39,6 +39,19 @@ const curatorJars = [
   ...nettyJars,
 ]
 
+/** JUnit 5 with its console, and ZooKeeper's client. */
+export const junitJars: readonly string[] = [
+  ...['api', 'engine'].map((part) => `junit-jupiter-${part}`),
+  ...['commons', 'console', 'engine', 'launcher', 'reporting'].map(
+    (part) => `junit-platform-${part}`,
+  ),
+  'apiguardian-api',
+  'opentest4j',
+  'picocli',
+  'slf4j-nop',
+  'zookeeper',
+]
+
 export interface JavaOptions {
   /** System properties, without -D. */
   readonly properties?: Readonly<Record<string, string>>

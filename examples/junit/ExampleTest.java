@@ -1,6 +1,8 @@
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.apache.zookeeper.CreateMode.EPHEMERAL;
 import static org.apache.zookeeper.ZooDefs.Ids.OPEN_ACL_UNSAFE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,7 +16,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ExampleTest {
   // All tests of the class share this server.
-  @RegisterExtension static final QuorateExtension server = new QuorateExtension(1);
+  @RegisterExtension
+  static final QuorateExtension server = new QuorateExtension(1).set("maxSessionTimeout", 20_000);
 
   @Test
   void anEphemeralNodeEndsWithItsSession() throws Exception {
@@ -24,6 +27,7 @@ class ExampleTest {
         if (event.getState() == KeeperState.Expired) expired.countDown();
       });
       owner.create("/member", null, OPEN_ACL_UNSAFE, EPHEMERAL);
+      assertEquals(20_000, owner.getSessionTimeout());
 
       server.expire(owner.getSessionId());
 
@@ -49,9 +53,28 @@ class ExampleTest {
         }
       }
     }
+
+    @Test
+    void twoServersServeWhileTheThirdIsDown() throws Exception {
+      int leader = ensemble.leader();
+
+      ensemble.kill(leader);
+
+      try (ZooKeeper zk = connect(ensemble)) {
+        assertEquals("/member", zk.create("/member", null, OPEN_ACL_UNSAFE, EPHEMERAL));
+      }
+      assertNotEquals(leader, ensemble.leader());
+      ensemble.start(leader);
+    }
   }
 
   private static ZooKeeper connect(QuorateExtension quorate) throws Exception {
-    return new ZooKeeper(quorate.connectString(), 30_000, event -> {});
+    // A call made earlier would fail if the client first tried a server that is down.
+    var connected = new CountDownLatch(1);
+    var zk = new ZooKeeper(quorate.connectString(), 30_000, event -> {
+      if (event.getState() == KeeperState.SyncConnected) connected.countDown();
+    });
+    assertTrue(connected.await(30, SECONDS));
+    return zk;
   }
 }

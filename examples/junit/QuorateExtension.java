@@ -1,18 +1,18 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.Socket;
-import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -21,134 +21,160 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Runs Quorate on free ports: for each test in an instance field with {@code @RegisterExtension},
- * or for the whole class in a static one. Copy this file into your tests. It needs Java 11, a POSIX
- * shell, and the {@code quorate} command on the PATH or in $QUORATE.
+ * or for the whole class in a static one. Copy this file into your tests. It needs Java 11, and the
+ * {@code quorate} command on the PATH or in $QUORATE. Servers have the IDs 1, 2 and so on.
  */
 public final class QuorateExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
-  private static final int TIMEOUT_MS = 60_000;
-
-  // Stops the servers and removes their data when standard input closes.
-  // The shell outlives a JVM that is killed.
-  private static final String GUARD = String.join("\n",
-      "command -v \"$1\" >/dev/null || { echo \"Cannot find the command \\\"$1\\\". Add Quorate's"
-          + " bin directory to PATH, or set QUORATE to the command's path.\"; exit; }",
-      "dir=$(mktemp -d) || exit",
-      "exec 3<&0",
-      "\"$@\" --data-dir \"$dir\" & ensemble=$!",
-      "trap '' HUP INT TERM PIPE",
-      "(read -r line <&3; kill $ensemble) >/dev/null 2>&1 &",
-      "wait $ensemble",
-      "kill -9 $! 2>/dev/null",
-      "rm -rf \"$dir\"");
-
-  private final List<String> command = new ArrayList<>();
-  private volatile String output;
+  private final String name = UUID.randomUUID().toString();
+  private final List<String> arguments = new ArrayList<>();
+  private volatile String connectString;
   private ExtensionContext owner;
-  private Process process;
-  private BufferedReader lines;
 
-  /** Takes the number of servers, and further options of {@code quorate ensemble}. */
+  /** Takes the number of servers, and the options in {@code quorate test-servers --help}. */
   public QuorateExtension(int size, String... options) {
-    // In a session of its own, the shell also survives a kill of the JVM's process group.
-    if (Files.isExecutable(Path.of("/usr/bin/setsid"))) command.add("/usr/bin/setsid");
-    String quorate = System.getenv().getOrDefault("QUORATE", "quorate");
-    command.addAll(List.of("/bin/sh", "-c", GUARD, "sh", quorate, "ensemble"));
-    command.addAll(List.of("--size", String.valueOf(size), "--client-port", "0"));
-    command.addAll(List.of(options));
+    arguments.add(String.valueOf(size));
+    arguments.addAll(List.of(options));
+  }
+
+  /** Adds a line to every server's zoo.cfg. */
+  public QuorateExtension set(String key, Object value) {
+    if (connectString != null) throw new IllegalStateException("Quorate has started already.");
+    arguments.addAll(List.of("--set", key + "=" + value));
+    return this;
   }
 
   public String connectString() {
-    return last("connection string: (\\S+)");
+    if (connectString == null) throw new IllegalStateException("Quorate has not started yet.");
+    return connectString;
   }
 
   /** Returns the ID of the leader, or of the only server. Waits for an election. */
   public int leader() throws InterruptedException {
-    String[] addresses = connectString().split(",");
-    for (long start = System.nanoTime(); isInTime(start); Thread.sleep(50)) {
-      for (int i = 0; i < addresses.length; i++) {
-        String[] address = addresses[i].split(":");
-        try (Socket socket = new Socket(address[0], Integer.parseInt(address[1]))) {
-          socket.setSoTimeout(5_000);
-          socket.getOutputStream().write("srvr".getBytes(UTF_8));
-          String status = new String(socket.getInputStream().readAllBytes(), UTF_8);
-          if (status.contains("Mode: leader") || status.contains("Mode: standalone")) return i + 1;
-        } catch (IOException ignored) {
-          // This server is restarting.
-        }
-      }
+    try {
+      return Integer.parseInt(ask("leader", ""));
+    } catch (IOException error) {
+      throw new UncheckedIOException(error);
     }
-    throw new IllegalStateException("Quorate has no leader:\n" + output);
   }
 
-  /** Kills the leader with SIGKILL, and waits until it has restarted and serves again. */
+  /** Stops a server as a power failure would. It stays down until {@link #start}. */
+  public void kill(int id) throws IOException, InterruptedException {
+    ask("kill", id);
+  }
+
+  /** Starts a killed server with its port and data, and waits until it serves if it has a quorum. */
+  public void start(int id) throws IOException, InterruptedException {
+    ask("start", id);
+  }
+
+  /** Kills the leader, and waits until it has restarted and serves again. */
   public synchronized void killLeader() throws IOException, InterruptedException {
-    String server = "server " + leader();
-    long pid = Long.parseLong(last(server + " .*process (\\d+)"));
-    ProcessHandle.of(pid).orElseThrow().destroyForcibly();
-    readUntil(server + " is serving again");
+    int leader = leader();
+    kill(leader);
+    start(leader);
   }
 
   /** Expires a session, and waits until the leader has deleted its ephemeral nodes. */
-  public synchronized void expire(long sessionId) throws IOException, InterruptedException {
-    String password = Files.readString(Path.of(last("password in (.+)"))).trim();
-    String login = Base64.getEncoder().encodeToString(("admin:" + password).getBytes(UTF_8));
-    String admin = last("server " + leader() + " .*(http://\\S+)");
-    URI session = URI.create(admin + "/v1/sessions/0x" + Long.toHexString(sessionId));
-    var request = (HttpURLConnection) session.toURL().openConnection(Proxy.NO_PROXY);
-    request.setRequestMethod("DELETE");
-    request.setRequestProperty("Authorization", "Basic " + login);
-    request.setReadTimeout(TIMEOUT_MS);
-    if (request.getResponseCode() == 204) return;
-    String reason = new String(request.getErrorStream().readAllBytes(), UTF_8);
-    throw new IOException("Cannot expire the session: " + reason);
+  public void expire(long sessionId) throws IOException, InterruptedException {
+    ask("expire", sessionId);
   }
 
   @Override
-  public synchronized void beforeAll(ExtensionContext context) throws IOException {
+  public synchronized void beforeAll(ExtensionContext context)
+      throws IOException, InterruptedException {
     if (owner != null) return;
-    process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    lines = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
+    connectString = ask("open", String.join("\t", arguments));
     owner = context;
-    output = "";
-    readUntil("connection string: ");
   }
 
   @Override
-  public synchronized void afterAll(ExtensionContext context) throws IOException {
+  public synchronized void afterAll(ExtensionContext context)
+      throws IOException, InterruptedException {
     if (owner != context) return;
     owner = null;
-    process.getOutputStream().close();
-    process.onExit().join();
+    connectString = null;
+    ask("close", "");
   }
 
   @Override
-  public void beforeEach(ExtensionContext context) throws IOException {
+  public void beforeEach(ExtensionContext context) throws IOException, InterruptedException {
     beforeAll(context);
   }
 
   @Override
-  public void afterEach(ExtensionContext context) throws IOException {
+  public void afterEach(ExtensionContext context) throws IOException, InterruptedException {
     afterAll(context);
   }
 
-  private String last(String pattern) {
-    if (output == null) throw new IllegalStateException("Quorate has not started yet.");
-    var matches = Pattern.compile(pattern).matcher(output).results();
-    return matches.reduce((earlier, later) -> later).orElseThrow().group(1);
+  private String ask(String command, Object operands) throws IOException, InterruptedException {
+    return Host.shared().ask(command + "\t" + name + "\t" + operands);
   }
 
-  private void readUntil(String text) throws IOException {
-    // The command keeps printing lines while a server is not serving.
-    long start = System.nanoTime();
-    for (String line; isInTime(start) && (line = lines.readLine()) != null; ) {
-      output += line + "\n";
-      if (line.contains(text)) return;
+  /** The process that runs the servers of all tests. It ends with the JVM, which holds its input. */
+  private static final class Host {
+    private static final int TIMEOUT_SECONDS = 60;
+    private static Host shared;
+
+    private final Process process;
+    private final Map<String, CompletableFuture<String>> replyByTag = new ConcurrentHashMap<>();
+    private final CompletableFuture<String> ended = new CompletableFuture<>();
+
+    static synchronized Host shared() throws IOException {
+      if (shared == null || shared.ended.isDone()) shared = new Host();
+      return shared;
     }
-    throw new IOException("Quorate did not start:\n" + output);
-  }
 
-  private static boolean isInTime(long startNanos) {
-    return System.nanoTime() - startNanos < TIMEOUT_MS * 1_000_000L;
+    private Host() throws IOException {
+      String quorate = System.getenv().getOrDefault("QUORATE", "quorate");
+      try {
+        process = new ProcessBuilder(quorate, "test-servers").redirectErrorStream(true).start();
+      } catch (IOException cause) {
+        throw new IOException("Cannot find the command \"" + quorate + "\". Add Quorate's bin"
+            + " directory to PATH, or set QUORATE to the command's path.", cause);
+      }
+      Thread reader = new Thread(this::readReplies, "quorate");
+      reader.setDaemon(true);
+      reader.start();
+    }
+
+    String ask(String request) throws IOException, InterruptedException {
+      String tag = UUID.randomUUID().toString();
+      var reply = new CompletableFuture<String>();
+      replyByTag.put(tag, reply);
+      send(tag + "\t" + request + "\n");
+      try {
+        return reply.applyToEither(ended, result -> result).get(TIMEOUT_SECONDS, SECONDS);
+      } catch (ExecutionException error) {
+        throw new IOException(error.getCause().getMessage(), error.getCause());
+      } catch (TimeoutException error) {
+        throw new IOException("Quorate did not answer within " + TIMEOUT_SECONDS + " s.", error);
+      }
+    }
+
+    private synchronized void send(String line) {
+      try {
+        process.getOutputStream().write(line.getBytes(UTF_8));
+        process.getOutputStream().flush();
+      } catch (IOException ignored) {
+        // The process has ended, which the reader reports with its output.
+      }
+    }
+
+    private void readReplies() {
+      var output = new StringBuilder();
+      try (var lines = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8))) {
+        for (String line; (line = lines.readLine()) != null; ) {
+          String[] words = line.split("\t", 3);
+          var reply = replyByTag.remove(words[0]);
+          if (reply == null) output.append(line).append('\n');
+          else if (words[1].equals("ok")) reply.complete(words[2]);
+          else reply.completeExceptionally(new IOException(words[2]));
+        }
+      } catch (IOException error) {
+        output.append(error);
+      }
+      ended.completeExceptionally(new IOException("Quorate did not start, or has ended:\n" + output));
+    }
   }
 }

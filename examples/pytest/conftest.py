@@ -1,116 +1,126 @@
 """pytest fixtures that run Quorate on free ports. Copy this file into your tests.
 
-They need a POSIX shell, and the `quorate` command on the PATH or in $QUORATE.
+They need the `quorate` command on the PATH or in $QUORATE. Servers have the IDs 1, 2 and so on.
 """
-import base64
-import http.client
+import atexit
 import os
-import re
 import shutil
-import signal
-import socket
 import subprocess
-import time
+import threading
+import uuid
 from contextlib import closing, suppress
-from pathlib import Path
 
 import pytest
 
-TIMEOUT_SECONDS = 60
 
-# Stops the servers and removes their data when standard input has a line or closes.
-# The shell outlives a Python process that is killed.
-GUARD = """
-dir=$(mktemp -d) || exit
-exec 3<&0
-"$@" --data-dir "$dir" & ensemble=$!
-trap '' HUP INT TERM PIPE
-(read -r line <&3; kill $ensemble) >/dev/null 2>&1 &
-wait $ensemble
-kill -9 $! 2>/dev/null
-rm -rf "$dir"
-"""
+@pytest.fixture
+def quorate_settings():
+    """The lines to add to every zoo.cfg. Override this fixture in a module or a class."""
+    return {}
 
 
 @pytest.fixture
-def quorate_server():
-    with closing(Quorate(1)) as server:
+def quorate_server(quorate_settings):
+    with closing(Quorate(1, settings=quorate_settings)) as server:
         yield server
 
 
 @pytest.fixture
-def quorate_ensemble():
-    with closing(Quorate(3)) as ensemble:
+def quorate_ensemble(quorate_settings):
+    with closing(Quorate(3, settings=quorate_settings)) as ensemble:
         yield ensemble
 
 
 class Quorate:
-    """Runs `quorate ensemble` with these options. Clients connect to `connect_string`."""
+    """Takes the number of servers, and the options in `quorate test-servers --help`.
 
-    def __init__(self, size, *options):
+    Clients connect to `connect_string`.
+    """
+
+    def __init__(self, size, *options, settings=None):
+        self._name = uuid.uuid4().hex
+        self._host = _Host.shared()
+        lines = [f"--set={key}={_text_of(value)}" for key, value in (settings or {}).items()]
+        self.connect_string = self._ask("open", size, *options, *lines)
+        self._is_open = True
+
+    def leader(self):
+        """Returns the ID of the leader, or of the only server. Waits for an election."""
+        return int(self._ask("leader"))
+
+    def kill(self, server_id):
+        """Stops a server as a power failure would. It stays down until `start`."""
+        self._ask("kill", server_id)
+
+    def start(self, server_id):
+        """Starts a killed server with its port and data, and waits until it serves if it has a quorum."""
+        self._ask("start", server_id)
+
+    def kill_leader(self):
+        """Kills the leader, and waits until it has restarted and serves again."""
+        leader = self.leader()
+        self.kill(leader)
+        self.start(leader)
+
+    def expire(self, session_id):
+        """Expires a session, and waits until the leader has deleted its ephemeral nodes."""
+        self._ask("expire", session_id)
+
+    def close(self):
+        if self._is_open:
+            self._is_open = False
+            self._ask("close")
+
+    def _ask(self, command, *operands):
+        return self._host.ask(command, self._name, *operands)
+
+
+def _text_of(value):
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+class _Host:
+    """The process that runs the servers of all tests. It ends with this one, which holds its input."""
+
+    _shared = None
+
+    @classmethod
+    def shared(cls):
+        if cls._shared is None or cls._shared._process.poll() is not None:
+            cls._shared = cls()
+        return cls._shared
+
+    def __init__(self):
         command = os.environ.get("QUORATE", "quorate")
-        if shutil.which(command) is None:
+        path = shutil.which(command)
+        if path is None:
             raise RuntimeError(
                 f'Cannot find the command "{command}". '
                 "Add Quorate's bin directory to PATH, or set QUORATE to the command's path."
             )
-        self._output = ""
+        self._lock = threading.Lock()
         self._process = subprocess.Popen(
-            ["/bin/sh", "-c", GUARD, "sh", command, "ensemble"]
-            + ["--size", str(size), "--client-port", "0", *options],
+            [path, "test-servers"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             encoding="utf-8",
-            start_new_session=True,
         )
-        try:
-            self.connect_string = self._read_until(r"connection string: (\S+)")[1]
-        except BaseException:
-            self.close()
-            raise
+        atexit.register(self._process.wait)
+        atexit.register(self._process.kill)
 
-    def leader(self):
-        """Returns the ID of the leader, or of the only server. Waits for an election."""
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while time.monotonic() < deadline:
-            for server_id, address in enumerate(self.connect_string.split(","), 1):
-                with suppress(OSError), socket.create_connection(address.split(":"), 5) as link:
-                    link.sendall(b"srvr")
-                    if re.search("Mode: (leader|standalone)", link.makefile().read()):
-                        return server_id
-            time.sleep(0.05)
-        raise RuntimeError(f"Quorate has no leader:\n{self._output}")
-
-    def kill_leader(self):
-        """Kills the leader with SIGKILL, and waits until it has restarted and serves again."""
-        leader = self.leader()
-        os.kill(int(self._last(rf"server {leader} .*process (\d+)")), signal.SIGKILL)
-        self._read_until(f"server {leader} is serving again")
-
-    def expire(self, session_id):
-        """Expires a session, and waits until the leader has deleted its ephemeral nodes."""
-        password = Path(self._last("password in (.+)")).read_bytes().strip()
-        headers = {"Authorization": b"Basic " + base64.b64encode(b"admin:" + password)}
-        address = self._last(rf"server {self.leader()} .*http://(\S+)")
-        with closing(http.client.HTTPConnection(address, timeout=TIMEOUT_SECONDS)) as admin:
-            admin.request("DELETE", f"/v1/sessions/{session_id:#x}", headers=headers)
-            reply = admin.getresponse()
-            if reply.status != 204:
-                raise RuntimeError(f"Cannot expire the session: {reply.read().decode()}")
-
-    def close(self):
-        if self._process.returncode is None:
-            self._process.communicate("\n")
-
-    def _last(self, pattern):
-        return re.findall(pattern, self._output)[-1]
-
-    def _read_until(self, pattern):
-        # The command keeps printing lines while a server is not serving.
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while time.monotonic() < deadline and (line := self._process.stdout.readline()):
-            self._output += line
-            if match := re.search(pattern, line):
-                return match
-        raise RuntimeError(f"Quorate did not start:\n{self._output}")
+    def ask(self, *words):
+        tag = uuid.uuid4().hex
+        output = ""
+        with self._lock:
+            # If the process has ended, its output says why.
+            with suppress(BrokenPipeError):
+                print(tag, *words, sep="\t", file=self._process.stdin, flush=True)
+            for line in self._process.stdout:
+                if line.startswith(tag):
+                    _, status, result = line.rstrip("\n").split("\t", 2)
+                    if status == "ok":
+                        return result
+                    raise RuntimeError(result)
+                output += line
+        raise RuntimeError(f"Quorate did not start, or has ended:\n{output}")

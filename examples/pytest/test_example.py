@@ -1,6 +1,7 @@
 from contextlib import contextmanager
 from threading import Event
 
+import pytest
 from kazoo.client import KazooClient, KazooState
 
 
@@ -34,3 +35,20 @@ def test_a_session_outlives_the_leader(quorate_ensemble):
         quorate_ensemble.kill_leader()
 
         assert zk.retry(zk.get, "/member")[0] == b"me"
+
+
+def test_two_servers_serve_while_the_third_is_down(quorate_ensemble):
+    leader = quorate_ensemble.leader()
+
+    quorate_ensemble.kill(leader)
+
+    with connect(quorate_ensemble) as zk:
+        assert zk.create("/member", ephemeral=True) == "/member"
+    assert quorate_ensemble.leader() != leader
+    quorate_ensemble.start(leader)
+
+
+@pytest.mark.parametrize("quorate_settings", [{"maxClientCnxns": 7}])
+def test_a_server_has_the_given_settings(quorate_server):
+    with connect(quorate_server) as zk:
+        assert "maxClientCnxns=7" in zk.command(b"conf")

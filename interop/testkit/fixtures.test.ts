@@ -1,28 +1,18 @@
 /** The JUnit extension and the pytest fixtures of `examples/`, copied into a project. Set QUORATE to test another installation. */
 import assert from 'node:assert/strict'
-import { cpSync, globSync, mkdtempSync, readdirSync } from 'node:fs'
+import { cpSync, globSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { before, describe, it } from 'node:test'
 import { ChildProgram, type Command } from '../../harness/child-program.ts'
-import { classPath, javaCommand, python } from '../../harness/foreign-programs.ts'
+import { classPath, javaCommand, junitJars, python } from '../../harness/foreign-programs.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
-import { runChecked, runProgram } from '../../harness/run-program.ts'
+import { runChecked } from '../../harness/run-program.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { until } from '../../harness/wait.ts'
 
 const project = scratchDirectory('fixtures')
 const quorate = process.env['QUORATE'] ?? join(repositoryRoot, 'packages/cli/bin/quorate')
-const jars = classPath([
-  ...['api', 'engine'].map((part) => `junit-jupiter-${part}`),
-  ...['commons', 'console', 'engine', 'launcher', 'reporting'].map(
-    (part) => `junit-platform-${part}`,
-  ),
-  'apiguardian-api',
-  'opentest4j',
-  'picocli',
-  'slf4j-nop',
-  'zookeeper',
-])
+const jars = classPath(junitJars)
 
 function junit(name: string): Command {
   const properties = {
@@ -42,11 +32,11 @@ const commandsByRunner = {
   pytest: { examples: pytest('-n2', 'test_example.py'), waits: pytest('-s', 'test_waits.py') },
 }
 
-/** Runs the tests with a temporary directory of their own, which the command line of every server names. */
+/** Runs the tests with a temporary directory of their own, which also marks the processes that they start. */
 async function start(
   command: Command,
   QUORATE: string = quorate,
-): Promise<ChildProgram & { leftovers(): Promise<readonly string[]> }> {
+): Promise<ChildProgram & { leftovers(): readonly string[] }> {
   const TMPDIR = mkdtempSync(join(project, 'with space-'))
   const environment = { QUORATE, TMPDIR }
   const program = await ChildProgram.start({
@@ -56,14 +46,19 @@ async function start(
     isGroup: true,
   })
   return Object.assign(program, {
-    async leftovers() {
-      const { output } = await runProgram({
-        command: 'pgrep',
-        args: ['-af', TMPDIR],
-        timeoutMs: 30_000,
-      })
-      return [...readdirSync(TMPDIR), ...(output.match(/.+/g) ?? [])]
-    },
+    leftovers: () => [...readdirSync(TMPDIR), ...serverProcessesWith(`TMPDIR=${TMPDIR}`)],
+  })
+}
+
+function serverProcessesWith(variable: string): readonly string[] {
+  return readdirSync('/proc').filter((pid) => {
+    try {
+      const read = (file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0')
+      return read('cmdline').includes('test-servers') && read('environ').includes(variable)
+    } catch {
+      // The entry is not a process, or the process has exited.
+      return false
+    }
   })
 }
 
@@ -78,17 +73,18 @@ describe('the test servers for Java and Python', { timeout: 600_000 }, () => {
     it(`${runner} passes the examples in parallel, and leaves nothing behind`, async () => {
       await using run = await start(examples)
       assert.equal((await run.exited).code, 0, run.logTail(80))
-      assert.match(run.output, / 2 (passed|tests successful)/)
-      assert.deepEqual(await run.leftovers(), [])
+      assert.match(run.output, / 4 passed| 3 tests successful/)
+      await until(() => run.leftovers().length === 0)
     })
 
     for (const signal of ['SIGINT', 'SIGKILL'] as const)
-      it(`${runner} leaves nothing behind when its process group gets ${signal}`, async () => {
+      it(`${runner} leaves nothing behind when it gets ${signal}`, async () => {
         await using run = await start(waits)
-        await run.awaitOutput(/Cannot expire the session: .*NO_SESSION/)
-        assert.ok((await run.leftovers()).length >= 3)
-        run.signal(signal)
-        await until(async () => (await run.leftovers()).length === 0)
+        await run.awaitOutput(/There is no server "2"/)
+        assert.equal(run.leftovers().length, 1)
+        // Only the test process gets the signal, so the servers must notice its end.
+        process.kill(run.pid, signal)
+        await until(() => run.leftovers().length === 0)
       })
 
     for (const [what, command, message] of [
@@ -99,7 +95,7 @@ describe('the test servers for Java and Python', { timeout: 600_000 }, () => {
         await using run = await start(waits, command)
         assert.equal((await run.exited).code, 1)
         assert.match(run.output, message)
-        assert.deepEqual(await run.leftovers(), [])
+        assert.deepEqual(run.leftovers(), [])
       })
   }
 })

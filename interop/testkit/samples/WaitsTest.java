@@ -7,11 +7,9 @@ class WaitsTest {
 
   @Test
   void waitsToBeKilled() throws Exception {
-    // The second kill needs the ID of the restarted process.
-    server.killLeader();
     server.killLeader();
     try {
-      server.expire(1);
+      server.kill(2);
     } catch (IOException error) {
       System.out.println(error);
     }

@@ -19,6 +19,7 @@ const rowsByGroup: Readonly<Record<string, readonly Row[]>> = {
   'Run servers': [
     ['server', 'run a server', () => import('./server/server-command.ts')],
     ['ensemble', 'run a local ensemble for development and tests', () => import('./ensemble/ensemble-command.ts')],
+    ['test-servers', 'run servers for the JUnit extension and the pytest fixtures', () => import('./test-servers/test-servers-command.ts')],
     ['shadow', 'follow a live ZooKeeper ensemble, and compare Quorate with it', () => import('./shadow/shadow-command.ts')],
     ['certificates', 'create a CA, certificates and the zoo.cfg lines that turn on TLS', () => import('./certificates/certificates-command.ts')],
   ],
