@@ -6,7 +6,6 @@ import { ZooKeeper } from '@quorate/client'
 import { ChildProgram } from '../../harness/child-program.ts'
 import type { KindName } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { until } from '../../harness/wait.ts'
 
 /** The first and the last clock are two seconds apart. Two are equal, so that their claims race. */
 const skewsMs = [1_000, 300, 0, 0, -1_000]
@@ -59,7 +58,7 @@ async function expire(replica: ChildProgram): Promise<void> {
   // The servers expire a session up to one tick late.
   await delay(sessionTimeoutMs + 3_000)
   replica.signal('SIGCONT')
-  await until(() => replica.output.includes('renewed'))
+  await replica.awaitOutput(/renewed/)
 }
 
 async function terminate(replica: ChildProgram): Promise<void> {

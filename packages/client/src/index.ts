@@ -31,6 +31,7 @@ export type {
   ReconfigOptions,
   RemoveWatchesOptions,
   SetOptions,
+  VersionOptions,
   ViewOptions,
   WatchOptions,
   WatchStreamOptions,
@@ -49,7 +50,7 @@ export { SessionLoss, type SessionLossReason } from './session/session-loss.ts'
 export type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
 export { childPath } from './nodes/subtree.ts'
 export type { TracedCall, TracedConnection, TracedState, Tracer } from './tracer.ts'
-export { Transaction, type VersionOptions } from './nodes/transaction.ts'
+export { Transaction } from './nodes/transaction.ts'
 export {
   type CodecChoice,
   type Schema,

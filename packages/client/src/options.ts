@@ -6,7 +6,6 @@ import type { AbortSignalLike } from './calls/calls-by-signal.ts'
 import type { CreateOptions as NodeOptions } from './nodes/create-options.ts'
 import type { AsyncSaslMechanism, SaslMechanism } from './auth/sasl.ts'
 import type { SessionIdentity } from './session/session-state.ts'
-import type { VersionOptions } from './nodes/transaction.ts'
 import type { ClientCodec } from './codecs/codecs-by-path.ts'
 
 /** The options that each view of a session can set for itself. */
@@ -113,6 +112,12 @@ export interface WatchOptions extends ReadOptions {
    * it is called as well. The server sets the watch atomically with the read, so no change is missed.
    */
   readonly watch?: boolean | ChangeListener
+}
+
+/** The option that makes a write conditional. */
+export interface VersionOptions {
+  /** The version that the node must have. Default: -1, which matches any version. */
+  readonly version?: number
 }
 
 /** The options of a write that can depend on the node's version. */

@@ -411,10 +411,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     options: UpdateOptions & { readonly create?: boolean | UpdateCreateOptions } = {},
   ): Promise<Updated<V>> {
     const untyped = change as ValueChange<unknown, unknown, Stat | undefined>
-    return (
-      this.#refusal(optionsOf.update, options, 'update') ??
-      (update(this.#caller, this.#codecs, path, untyped, options) as Promise<Updated<V>>)
-    )
+    return update(this.#caller, this.#codecs, path, untyped, options) as Promise<Updated<V>>
   }
 
   /**

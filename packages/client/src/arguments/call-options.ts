@@ -5,7 +5,6 @@ import type { ChangeStreamOptions } from '../changes/change-stream.ts'
 import type { HistoryOptions } from '../changes/node-history.ts'
 import type { ClientCodec, CodecOption } from '../codecs/codecs-by-path.ts'
 import type { ChildrenPageOptions } from '../nodes/child-pages.ts'
-import type { UpdateOptions } from '../nodes/update-calls.ts'
 import type {
   AddWatchOptions,
   CreateOptions,
@@ -66,18 +65,6 @@ export const create: OptionTable<Coded<CreateOptions>> = new OptionTable({
 export const set: OptionTable<Coded<SetOptions>> = new OptionTable({ version, codec, ...callRules })
 
 export const versioned: OptionTable<SetOptions> = new OptionTable({ version, ...callRules })
-
-export const update: OptionTable<Coded<UpdateOptions> & { readonly create?: unknown }> =
-  new OptionTable({
-    create: {
-      expected: 'true, false or the options of create',
-      accepts: (value) =>
-        typeof value === 'boolean' || (typeof value === 'object' && !Array.isArray(value)),
-    },
-    triesMax: ofType('number'),
-    codec,
-    ...callRules,
-  })
 
 export const remove: OptionTable<DeleteOptions> = new OptionTable({
   version,

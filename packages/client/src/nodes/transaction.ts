@@ -15,14 +15,9 @@ import type { ClientCodec, CodecOption, PathCodecs, ValueAt } from '../codecs/co
 import { createFlags, type CreateOptions, requireFixedName } from './create-options.ts'
 import { missingNode } from './missing-node.ts'
 import { checkedVersion, createBody, versionOf } from '../calls/operations.ts'
+import type { VersionOptions } from '../options.ts'
 import type { World } from '../world.ts'
 import { errorCodeOf, ZooKeeperError } from '../zookeeper-error.ts'
-
-/** The option that makes a write conditional. */
-export interface VersionOptions {
-  /** The version that the node must have. Default: -1, which matches any version. */
-  readonly version?: number
-}
 
 /** An operation as the caller added it. */
 export interface TransactionStep {

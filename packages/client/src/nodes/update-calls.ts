@@ -6,6 +6,7 @@
  */
 import { bytesEqual, type Stat } from '@quorate/protocol'
 import * as optionsOf from '../arguments/call-options.ts'
+import { checkedOnUse, ofType, OptionTable } from '../arguments/option-check.ts'
 import { CallBudget, backOffMs } from '../calls/call-budget.ts'
 import type { CallOptions } from '../calls/call.ts'
 import type { Caller } from '../calls/caller.ts'
@@ -46,6 +47,17 @@ type Options = UpdateOptions &
 
 const triesMaxDefault = 20
 
+const updateOptions = new OptionTable<Options>({
+  create: {
+    expected: 'true, false or the options of create',
+    accepts: (value) =>
+      typeof value === 'boolean' || (typeof value === 'object' && !Array.isArray(value)),
+  },
+  triesMax: ofType('number'),
+  codec: checkedOnUse,
+  ...optionsOf.callRules,
+})
+
 export async function update(
   caller: Caller,
   codecs: PathCodecs,
@@ -53,9 +65,10 @@ export async function update(
   change: Change<unknown, unknown, Stat | undefined>,
   options: Options,
 ): Promise<Updated<unknown>> {
+  const { world } = caller.shared
+  updateOptions.check(options, 'update', world)
   const { create } = options
-  if (typeof create === 'object' && create !== null)
-    optionsOf.create.check(create, 'create', caller.shared.world)
+  if (typeof create === 'object' && create !== null) optionsOf.create.check(create, 'create', world)
   return caller.inSteps((steps) => new Update(steps, codecs, path, options).run(change))
 }
 

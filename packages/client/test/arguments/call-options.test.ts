@@ -5,7 +5,7 @@ import { creatorAcl, ZooKeeper } from '../../src/index.ts'
 import { FakeWorld } from '../support/fake-world.ts'
 
 /** A client without its types. */
-type Untyped = Record<string, Function>
+type Untyped = Record<keyof ZooKeeper, Function>
 
 function listener(): void {}
 
