@@ -6,6 +6,7 @@ import { ZooKeeper } from '@quorate/client'
 import { ChildProgram } from '../../harness/child-program.ts'
 import type { KindName } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
+import { until } from '../../harness/wait.ts'
 
 /** The first and the last clock are two seconds apart. Two are equal, so that their claims race. */
 const skewsMs = [1_000, 300, 0, 0, -1_000]
@@ -36,7 +37,7 @@ export async function runFirings(kind: KindName, seconds: number): Promise<Map<s
     await ensemble.killAndRestart(await ensemble.awaitLeader())
     await delay(calmMs)
     const at = roundCount % replicas.length
-    await expire(replicas[at])
+    await expire(replicas[at], zk)
     await delay(calmMs)
     await terminate(replicas[at])
     await delay(calmMs)
@@ -53,10 +54,9 @@ export async function runFirings(kind: KindName, seconds: number): Promise<Map<s
   return new Map([['rounds of faults', roundCount], ...judge(output, firstKey, lastKey)])
 }
 
-async function expire(replica: ChildProgram): Promise<void> {
+async function expire(replica: ChildProgram, witness: ZooKeeper): Promise<void> {
   await replica.suspend()
-  // The servers expire a session up to one tick late.
-  await delay(sessionTimeoutMs + 3_000)
+  await until(async () => (await witness.exists(`/replica-${replica.pid}`)) === null)
   replica.signal('SIGCONT')
   await replica.awaitOutput(/renewed/)
 }

@@ -38,7 +38,8 @@ async function stop(): Promise<void> {
   await zk.close()
 }
 
-await zk.sync()
+// This node shows when the session has expired.
+await zk.create(`/replica-${process.pid}`, '', { ephemeral: true })
 zk.on('renewed', () => console.log('renewed'))
 scheduleAfter(0)
 process.once('SIGTERM', () => void stop())
