@@ -37,11 +37,11 @@ export async function runFirings(kind: KindName, seconds: number): Promise<Map<s
     await ensemble.killAndRestart(await ensemble.awaitLeader())
     await delay(calmMs)
     const at = roundCount % replicas.length
-    await expire(replicas[at], zk)
+    await expire(replicas[at]!, zk)
     await delay(calmMs)
-    await terminate(replicas[at])
+    await terminate(replicas[at]!)
     await delay(calmMs)
-    replicas[at] = await start(skewsMs[at])
+    replicas[at] = await start(skewsMs[at]!)
   }
   const lastKey = Math.floor(Date.now() / 1_000) - 2
   for (const replica of replicas) await terminate(replica)

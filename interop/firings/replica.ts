@@ -5,7 +5,7 @@ import { oncePerFiring } from '@quorate/recipes'
 const [servers, skewMs, sessionTimeoutMs] = process.argv.slice(2)
 const nowMs = (): number => Date.now() + Number(skewMs)
 
-const zk = new ZooKeeper(servers, { timeout: Number(sessionTimeoutMs), onExpired: 'renew' })
+const zk = new ZooKeeper(servers!, { timeout: Number(sessionTimeoutMs), onExpired: 'renew' })
 const job = oncePerFiring(zk, '/jobs/every-second')
 const running = new Set<Promise<void>>()
 let timer: NodeJS.Timeout

@@ -10,7 +10,7 @@ import { codeBlocksOf, documentedAddress } from '../../scripts/code-blocks.ts'
 export function documented(page: string, kind: string, marker: string, servers: string): string {
   const blocks = codeBlocksOf(page).filter((it) => it.kind === kind && it.text.includes(marker))
   if (blocks.length !== 1) throw new Error(`${page} has ${blocks.length} blocks with ${marker}`)
-  return blocks[0].text.replaceAll(documentedAddress, servers)
+  return blocks[0]!.text.replaceAll(documentedAddress, servers)
 }
 
 /**
