@@ -105,6 +105,8 @@ class _Host:
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             encoding="utf-8",
+            # Ctrl-C in a debugger must not reach the servers.
+            start_new_session=True,
         )
         atexit.register(self._process.wait)
         atexit.register(self._process.kill)

@@ -8,7 +8,6 @@ export {
   nameOf,
   parentOf,
   parseJson,
-  withBigintsAsText,
 } from '@quorate/protocol/internal'
 export { callRules } from './arguments/call-options.ts'
 export { checkedOnUse, ofType, oneOf, OptionTable, type Rules } from './arguments/option-check.ts'

@@ -6,10 +6,12 @@ import { nodeWorld } from '@quorate/client'
 import {
   cache,
   LeaderLatch,
+  LeaderSelector,
   lockingQueue,
   MultiLock,
   Mutex,
   priorityQueue,
+  ReadWriteLock,
   ReentrantMutex,
   runAsLeader,
   Semaphore,
@@ -45,10 +47,28 @@ for (const [name, acquire] of Object.entries(acquisitions)) {
     assert.match(warnings[0], /"timeout" .* Use "deadlineMs"/)
   })
 
-  it(`${name} refuses a number in place of the options`, async () => {
-    await assert.rejects(acquire(zk, 5_000 as never), { code: 'BadArguments' })
+  it(`${name} refuses a callback in place of the options`, async () => {
+    await assert.rejects(acquire(zk, String as never), { code: 'BadArguments' })
   })
 }
+
+const constructions: Record<string, (options: never) => unknown> = {
+  Mutex: (options) => new Mutex(zk, path, options),
+  ReentrantMutex: (options) => new ReentrantMutex(zk, path, options),
+  ReadWriteLock: (options) => new ReadWriteLock(zk, path, options),
+  Semaphore: (options) => new Semaphore(zk, path, 1, options),
+  MultiLock: (options) => new MultiLock(zk, [path], options),
+  LeaderLatch: (options) => new LeaderLatch(zk, path, options),
+  LeaderSelector: (options) => new LeaderSelector(zk, path, () => {}, options),
+}
+
+for (const [name, construct] of Object.entries(constructions))
+  it(`${name} refuses a misspelt loss policy`, () => {
+    assert.throws(() => construct({ lossPolicy: 'Session' } as never), {
+      code: 'BadArguments',
+      message: /'lease', 'session'/,
+    })
+  })
 
 it('does not warn of the options that a recipe passes on', async () => {
   const warnings: string[] = []
@@ -65,6 +85,13 @@ it('writes a cached node as JSON', async () => {
   await zk.create(path, 'value', { ephemeral: true })
   await using copy = cache(zk, path)
   await copy.ready()
-  const { ephemeralOwner, value } = JSON.parse(JSON.stringify(copy.node(path)))
-  assert.deepEqual([BigInt(ephemeralOwner), value], [zk.sessionId, 'value'])
+  const { czxid, mzxid } = (await zk.exists(path))!
+  assert.deepEqual(JSON.parse(JSON.stringify(copy.node(path))), {
+    path,
+    value: 'value',
+    version: 0,
+    czxid,
+    mzxid,
+    ephemeralOwner: String(zk.sessionId),
+  })
 })

@@ -2,7 +2,8 @@
  * Checks the options that an untyped caller passes, against a table of rules.
  *
  * 1. A value that its rule does not accept is refused.
- * 2. An unknown name only causes a warning, because a working program may pass an object with further keys.
+ * 2. An unknown name only causes a warning, because a working program may pass an object with further keys. So does a number or `false` in
+ *    place of the options, which `paths.map(get)` and `isWanted && options` produce.
  * 3. A check of valid options allocates nothing, because every call makes one.
  */
 import { nearestWord } from '@quorate/protocol/internal'
@@ -50,11 +51,11 @@ const adviceByForeignName: ReadonlyMap<string, string> = new Map([
 
 /** A name with more typing errors is probably another word. */
 const editsMax = 2
-/** Limits the memory and the output if a program passes data as options. */
-const warningsMax = 100
+/** Limits the memory if a program passes data as options. */
+const findingsMax = 1_000
 const nameLengthMax = 64
 
-const warnedByReporter = new WeakMap<NonNullable<World['warn']>, Set<string>>()
+const findingsByReporter = new WeakMap<NonNullable<World['warn']>, Set<string>>()
 
 /** The options of one kind of call. */
 export class OptionTable<Options> {
@@ -69,6 +70,11 @@ export class OptionTable<Options> {
    * @returns the error that refuses the options, if any
    */
   problemOf(options: Options, subject: string, world: Reporter): ZooKeeperError | undefined {
+    if (typeof options === 'number' || options === false) {
+      const finding = `The argument in place of the options of ${subject} is a ${typeof options}`
+      warnOnce(world, finding, () => this.#listing())
+      return undefined
+    }
     if (typeof options !== 'object' || options === null || Array.isArray(options))
       return this.#notAnObject(options, subject)
     for (const name in options) {
@@ -101,19 +107,21 @@ export class OptionTable<Options> {
     return name === undefined ? advice : `Pass a watcher as { ${name} }. ${advice}`
   }
 
+  /** An object such as a Stat has many names that resemble no option. Only the first of them is reported. */
   #warnOfUnknown(name: string, subject: string, world: Reporter): void {
-    warnOnce(world, `The option ${quotedName(name)} of ${subject} is unknown`, () =>
-      this.#adviceForName(name),
-    )
+    const finding = `The option ${quotedName(name)} of ${subject} is unknown`
+    if (!isFirst(world, finding)) return
+    const advice = this.#adviceForName(name)
+    if (advice !== undefined) warnOfIgnored(world, finding, advice)
+    else if (isFirst(world, subject)) warnOfIgnored(world, finding, this.#listing())
   }
 
-  #adviceForName(name: string): string {
+  #adviceForName(name: string): string | undefined {
     const names = [...this.#ruleByName.keys()]
     const meant =
       optionsByForeignName.get(name)?.find((it) => names.includes(it)) ??
       (adviceByForeignName.has(name) ? undefined : nearestWord(name, names, editsMax))
-    if (meant !== undefined) return `Use "${meant}".`
-    return adviceByForeignName.get(name) ?? this.#listing()
+    return meant === undefined ? adviceByForeignName.get(name) : `Use "${meant}".`
   }
 
   #listing(): string {
@@ -122,14 +130,22 @@ export class OptionTable<Options> {
 }
 
 /** Reports an ignored name, unless this process has done so before. @param finding the start of a sentence */
-export function warnOnce({ warn }: Reporter, finding: string, advice: () => string): void {
-  if (warn === undefined) return
-  let warned = warnedByReporter.get(warn)
-  if (warned === undefined) warnedByReporter.set(warn, (warned = new Set()))
-  if (warned.has(finding) || warned.size >= warningsMax) return
-  warned.add(finding)
-  const message = `${finding}, and has no effect. ${advice()}`
-  warn(new ZooKeeperError('BadArguments', { message }))
+export function warnOnce(world: Reporter, finding: string, advice: () => string): void {
+  if (isFirst(world, finding)) warnOfIgnored(world, finding, advice())
+}
+
+function isFirst({ warn }: Reporter, finding: string): boolean {
+  if (warn === undefined) return false
+  let findings = findingsByReporter.get(warn)
+  if (findings === undefined) findingsByReporter.set(warn, (findings = new Set()))
+  if (findings.has(finding) || findings.size >= findingsMax) return false
+  findings.add(finding)
+  return true
+}
+
+function warnOfIgnored(world: Reporter, finding: string, advice: string): void {
+  const message = `${finding}, and has no effect. ${advice}`
+  world.warn?.(new ZooKeeperError('BadArguments', { message }))
 }
 
 export function quotedName(name: unknown): string {

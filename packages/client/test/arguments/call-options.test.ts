@@ -61,6 +61,11 @@ describe('one warning gives the right name for', () => {
       /"acl" of set .* The options are version, /,
     ],
     'an option that a view cannot set': [(zk) => zk.chroot('/a', { readOnly: true }), /of chroot/],
+    'an index from Array.map': [
+      (zk) => unanswered(zk.get('/a', 1)),
+      /of get is a number, and has no effect\. The options are /,
+    ],
+    "the Java client's watch argument": [(zk) => unanswered(zk.children('/a', false)), /a boolean/],
     'the event connected': [(zk) => zk.on('connected', () => {}), /Use "state"/],
     'another event': [(zk) => zk.on('error', () => {}), /The events are change, state/],
   }
@@ -86,6 +91,14 @@ describe('one warning gives the right name for', () => {
     })
 })
 
+it('gives advice on a name that follows names without advice', async () => {
+  await using client = open({ host: 'a', database: 'b', ssl: true })
+  assert.deepEqual(
+    client.warnings().map((one) => /"(\w+)"/.exec(one)![1]),
+    ['host', 'ssl'],
+  )
+})
+
 it('accepts undefined and null options and a version in place of the options, without a warning', async () => {
   await using client = open({ readOnly: null, onExpired: null, ssl: undefined })
   const { zk } = client
@@ -107,6 +120,6 @@ it('limits the warnings about data that is passed as options, and escapes its na
   await using client = open()
   const data = Array.from({ length: 1_000 }, (_, i) => [`\n${i}${'x'.repeat(1_000)}`, i])
   unanswered(client.zk.get('/a', Object.fromEntries(data)))
-  assert.equal(client.warnings().length, 100)
+  assert.equal(client.warnings().length, 1)
   assert.ok(client.warnings().every((one) => one.length < 300 && !one.includes('\n')))
 })

@@ -29,7 +29,7 @@ describe('a client is not made with', () => {
       /onExpired must be 'end', 'renew'/,
     ],
     'a flag that is text': [{ readOnly: 'false' }, /readOnly must be true or false/],
-    'a number in place of the options': [30_000, /options of ZooKeeper must be an object/],
+    'a callback in place of the options': [String, /options of ZooKeeper must be an object/],
     'no room for calls': [{ pendingMax: 0 }, /pendingMax .* is 0/],
   }
   for (const [name, [options, message]] of Object.entries(refused))

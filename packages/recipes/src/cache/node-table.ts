@@ -5,7 +5,6 @@
  * change.
  */
 import type { Stat, Zxid } from '@quorate/client/core'
-import { withBigintsAsText } from '@quorate/client/internal-core'
 import { parentOf } from '../foundation/container.ts'
 import type { CachedNode } from './cache-change.ts'
 
@@ -37,8 +36,10 @@ export class TableNode<V> implements CachedNode<V> {
     this.seenIn = seenIn
   }
 
-  static {
-    withBigintsAsText(this.prototype)
+  /** Has the public fields only, and no bigint, which `JSON.stringify` refuses. */
+  toJSON(): object {
+    const { path, value, version, czxid, mzxid } = this
+    return { path, value, version, czxid, mzxid, ephemeralOwner: String(this.ephemeralOwner) }
   }
 
   /** Whether the Stat describes this version. The time tells it from that of another history with the same zxids, as after a restore. */

@@ -16,7 +16,7 @@ import {
 import { ofType, OptionTable } from '@quorate/client/internal-core'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'
-import { callOptions, Limit } from '../foundation/limit.ts'
+import { Limit } from '../foundation/limit.ts'
 import { isInNextSession } from '../foundation/outcome.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { endBlock } from '../foundation/removal.ts'
@@ -200,13 +200,9 @@ export class OncePerFiring<C extends ClientCodec> {
 
   #limit(op: string, options: CallOptions): Limit {
     const { world, timeout } = this.#client
-    const subject = { op, path: this.path }
-    callOptions.check(options, op, world)
-    return new Limit(
-      world.clock,
-      { ...options, deadlineMs: options.deadlineMs ?? timeout },
-      subject,
-    )
+    const limit = Limit.ofCall(world, options, { op, path: this.path })
+    if (options.deadlineMs === undefined) limit.timeOutAfter(timeout)
+    return limit
   }
 
   #nameOf(key: FiringKey): string {

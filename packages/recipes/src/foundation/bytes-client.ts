@@ -18,10 +18,10 @@ export function bytesClient(zk: AnyZooKeeper): BytesClient {
   if (client === undefined) {
     client = zk.chroot('/', { codec: 'bytes' })
     // The test kit shows applications a clock that follows fake timers. Recipes need the clock of the session.
-    Object.defineProperty(client, 'world', {
-      value: callerOf(client).shared.world,
-      configurable: true,
-    })
+    // An application's wrapper around a client has no caller.
+    const world = callerOf(client)?.shared.world
+    if (world !== undefined)
+      Object.defineProperty(client, 'world', { value: world, configurable: true })
     clientsByOrigin.set(zk, client)
   }
   return client

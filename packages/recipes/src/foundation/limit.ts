@@ -7,7 +7,6 @@
  */
 import {
   type AbortSignalLike,
-  type Alarm,
   type CallOptions,
   type Clock,
   type World,
@@ -24,23 +23,19 @@ export interface Subject {
   readonly path: string
 }
 
-export const callOptions: OptionTable<CallOptions> = new OptionTable(callRules)
+const callOptions: OptionTable<CallOptions> = new OptionTable(callRules)
 
 export class Limit implements Disposable {
   readonly clock: Clock
   readonly #subject: Subject
   readonly #source: AbortSource = abortSource()
-  readonly #alarm: Alarm | undefined
   readonly #releases: (() => void)[] = []
   #error: unknown
 
   constructor(clock: Clock, { signal, deadlineMs }: CallOptions, subject: Subject) {
     this.clock = clock
     this.#subject = subject
-    if (deadlineMs !== undefined)
-      this.#alarm = optionsClock(clock).wakeAfter(deadlineMs, () => {
-        this.end(new ZooKeeperError('OperationTimeout', subject))
-      })
+    if (deadlineMs !== undefined) this.timeOutAfter(deadlineMs, optionsClock(clock))
     if (signal !== undefined)
       this.until(signal, () => new ZooKeeperError('Aborted', { ...subject, cause: signal.reason }))
   }
@@ -79,6 +74,14 @@ export class Limit implements Disposable {
     part.until(this.signal, () => this.#error)
     part.until(signal, error)
     return part
+  }
+
+  /** Ends the job, too, when this time has passed. */
+  timeOutAfter(delayMs: number, clock: Clock = this.clock): void {
+    const alarm = clock.wakeAfter(delayMs, () => {
+      this.end(new ZooKeeperError('OperationTimeout', this.#subject))
+    })
+    this.#releases.push(() => alarm.cancel())
   }
 
   /** Ends the job, too, when `signal` is aborted. */
@@ -168,7 +171,6 @@ export class Limit implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#alarm?.cancel()
     for (const release of this.#releases.splice(0)) release()
   }
 

@@ -33,6 +33,7 @@ import {
   type Place,
   reachFront,
 } from '../lock/contenders.ts'
+import { checkLockOptions } from '../lock/lock.ts'
 
 /** Options of a {@link LeaderLatch}. */
 export interface LeaderLatchOptions {
@@ -78,6 +79,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   #hasRun = false
 
   constructor(zk: ZooKeeper<C>, path: string, options: LeaderLatchOptions = {}) {
+    checkLockOptions(zk, options, 'LeaderLatch')
     this.path = path
     this.#zk = zk
     this.#client = bytesClient(zk)

@@ -20,7 +20,7 @@ import {
 import { isLockLost } from '../foundation/recipe-error.ts'
 import type { Contender } from '../lock/contenders.ts'
 import { HeldLock } from '../lock/held-lock.ts'
-import type { LockOptions } from '../lock/lock.ts'
+import { checkLockOptions, type LockOptions } from '../lock/lock.ts'
 import { Mutex } from '../lock/mutex.ts'
 import { carryOut, type Leadership } from './run-as-leader.ts'
 
@@ -46,6 +46,7 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
     task: (leadership: Leadership<C>) => Promise<void> | void,
     options: LockOptions = {},
   ) {
+    checkLockOptions(zk, options, 'LeaderSelector')
     this.path = path
     this.#zk = zk
     this.#client = bytesClient(zk)

@@ -12,6 +12,7 @@ import {
 } from '@quorate/client/core'
 import { callRules, OptionTable } from '@quorate/client/internal-core'
 import { abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
+import { bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import type { GuardedWriter } from '../lock/guarded-writer.ts'
 import type { HeldLock } from '../lock/held-lock.ts'
@@ -58,8 +59,10 @@ export async function runAsLeader<C extends ClientCodec, R>(
   task: (leadership: Leadership<C>) => Promise<R> | R,
   options: LeaderOptions = {},
 ): Promise<R> {
-  leaderOptions.check(options, 'runAsLeader', zk.world)
-  await using held = await new Mutex(zk, path, options).acquire(callOptionsOf(options))
+  leaderOptions.check(options, 'runAsLeader', bytesClient(zk).world)
+  const { id, lossPolicy, layout } = options
+  const mutex = new Mutex(zk, path, { id, lossPolicy, layout } as LockOptions)
+  await using held = await mutex.acquire(callOptionsOf(options))
   return await carryOut(held, task, options.signal)
 }
 

@@ -1,6 +1,7 @@
 /** What all locks have in common. */
 import type { CallOptions, ClientCodec } from '@quorate/client/core'
-import { ofType, oneOf, type Rules } from '@quorate/client/internal-core'
+import { ofType, oneOf, OptionTable, type Rules } from '@quorate/client/internal-core'
+import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import type { LossPolicy } from '../foundation/own-node.ts'
 import type { HeldLock } from './held-lock.ts'
@@ -33,6 +34,16 @@ export const lockRules: Rules<LockOptions> = {
   id: ofType('string'),
   lossPolicy: oneOf('lease', 'session'),
   layout: oneOf('curator', 'kazoo'),
+}
+
+const lockOptions = new OptionTable<LockOptions>(lockRules)
+
+/**
+ * @param subject the recipe, such as `Mutex`
+ * @throws ZooKeeperError BadArguments
+ */
+export function checkLockOptions(zk: AnyZooKeeper, options: LockOptions, subject: string): void {
+  lockOptions.check(options, subject, bytesClient(zk).world)
 }
 
 /** The library whose node names a lock uses. */

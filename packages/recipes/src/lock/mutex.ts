@@ -8,7 +8,7 @@
 import type { ClientCodec, ZooKeeper } from '@quorate/client/core'
 import { QueuedLock } from './queued-lock.ts'
 import { exclusive } from './lock-names.ts'
-import type { LockOptions } from './lock.ts'
+import { checkLockOptions, type LockOptions } from './lock.ts'
 
 /**
  * A lock with one holder at a time, granted in request order. Compatible with Curator's
@@ -23,6 +23,7 @@ import type { LockOptions } from './lock.ts'
  */
 export class Mutex<C extends ClientCodec = 'utf8'> extends QueuedLock<C> {
   constructor(zk: ZooKeeper<C>, path: string, options: LockOptions = {}) {
+    checkLockOptions(zk, options, 'Mutex')
     super(zk, path, { ...options, ...exclusive(options.layout) })
   }
 }

@@ -17,7 +17,7 @@ import { idValue } from './contenders.ts'
 import { HeldLock } from './held-lock.ts'
 import { QueuedLock } from './queued-lock.ts'
 import { reading, writing } from './lock-names.ts'
-import type { LockOptions } from './lock.ts'
+import { checkLockOptions, type LockOptions } from './lock.ts'
 
 /**
  * A lock for many readers or one writer. A reader waits for earlier writers, and a writer waits for
@@ -35,6 +35,7 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
   readonly #options: LockOptions
 
   constructor(zk: ZooKeeper<C>, path: string, options: LockOptions = {}) {
+    checkLockOptions(zk, options, 'ReadWriteLock')
     this.path = path
     this.#zk = zk
     this.#client = bytesClient(zk)

@@ -15,7 +15,13 @@ import { Limit } from '../foundation/limit.ts'
 import { type LossPolicy, OwnNode } from '../foundation/own-node.ts'
 import { HeldLock } from './held-lock.ts'
 import { QueuedLock } from './queued-lock.ts'
-import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
+import {
+  type AcquireOptions,
+  checkLockOptions,
+  type Lock,
+  type LockOptions,
+  runWith,
+} from './lock.ts'
 import { exclusive } from './lock-names.ts'
 
 /** One attempt to acquire the lock, shared by all callers that wait for it or hold it. */
@@ -41,6 +47,7 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   #attempt: Attempt | undefined
 
   constructor(zk: ZooKeeper<C>, path: string, options: LockOptions = {}) {
+    checkLockOptions(zk, options, 'ReentrantMutex')
     this.path = path
     this.#zk = zk
     this.#lossPolicy = options.lossPolicy

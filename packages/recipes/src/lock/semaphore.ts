@@ -18,7 +18,13 @@ import { OwnNode, underlyingError } from '../foundation/own-node.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import { HeldLock } from './held-lock.ts'
 import { type Contender, contendersOf, idValue, reachFront } from './contenders.ts'
-import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
+import {
+  type AcquireOptions,
+  checkLockOptions,
+  type Lock,
+  type LockOptions,
+  runWith,
+} from './lock.ts'
 import { exclusive, lockKinds } from './lock-names.ts'
 
 /**
@@ -46,6 +52,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
       throw new RangeError(
         `Invalid lease count ${leaseCount} for a semaphore. Use a positive integer.`,
       )
+    checkLockOptions(zk, options, 'Semaphore')
     this.path = path
     this.leaseCount = leaseCount
     this.#zk = zk

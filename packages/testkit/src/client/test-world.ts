@@ -6,7 +6,14 @@
  */
 import { nodeWorld } from '@quorate/client'
 import { realTimeWorld } from '@quorate/client/internal'
-import type { Clock, Link, LinkListener, Transport, World } from '@quorate/client/core'
+import {
+  type Clock,
+  type Link,
+  type LinkListener,
+  type Transport,
+  type World,
+  ZooKeeperError,
+} from '@quorate/client/core'
 import { CuttableTransport } from './cuttable-transport.ts'
 
 /** For servers with real sockets. Fake timers drive the durations that a test passes as options, but not the session. */
@@ -15,12 +22,18 @@ export const socketWorld: World = {
   clock: { ...realTimeWorld.clock, forOptions: nodeWorld.clock },
 }
 
+/** A test causes connection failures on purpose, so only the caller's mistakes are reported. */
+function warnOfMistakes(error: Error): void {
+  if (error instanceof ZooKeeperError && error.code === 'BadArguments') nodeWorld.warn?.(error)
+}
+
 export class TestWorld implements World {
   readonly transport: Transport
   readonly clock: Clock
   readonly random: World['random']
   readonly platform: World['platform']
   readonly bindContext: NonNullable<World['bindContext']> = nodeWorld.bindContext!
+  readonly warn: NonNullable<World['warn']> = warnOfMistakes
   readonly network: CuttableTransport
   #held: (() => void)[] | undefined
 

@@ -51,3 +51,9 @@ it('runs each listener in the context of the call that added it', async () => {
   await until(() => seen.length === 4)
   assert.deepEqual(seen, ['/a undefined', '/a reader of a', '/b undefined', '/b reader of b'])
 })
+
+it("warns of an unknown option, as an application's client does", async (t) => {
+  const emitWarning = t.mock.method(process, 'emitWarning', () => {})
+  await (await server.client()).create('/misspelt', '', { sequence: true } as never)
+  assert.match(String(emitWarning.mock.calls[0].arguments[0]), /Use "sequential"/)
+})

@@ -20,7 +20,7 @@ import {
 import { exitCodesWith, ScriptError } from '../script-error.ts'
 import { Holder, type HolderOptions } from './holder.ts'
 import { closeUnwantedDebugger, controlSignals, onSignals } from './job-signals.ts'
-import { checkLockAcl, isMoreOpen } from './lock-path.ts'
+import { checkFiringsAcl, checkLockAcl, isMoreOpen } from './lock-path.ts'
 import { firingKey } from './once.ts'
 
 interface HoldArguments extends ScriptArguments, HolderOptions {
@@ -99,8 +99,10 @@ this prints the token and holds the lock until it is interrupted.`,
     normalize: withCommandChecked,
     parse(values, operands, { given, trailing }): HoldArguments {
       const own = ownOperands(operands, trailing, 1)
-      if (values.once !== undefined && trailing.length === 0)
-        throw new Error('--once needs a command after --')
+      if (values.once !== undefined) {
+        if (trailing.length === 0) throw new Error('--once needs a command after --')
+        checkFiringsAcl(aclOf(values))
+      }
       return {
         ...holdArgumentsOf(values, own, given),
         subject: 'lock',

@@ -10,6 +10,12 @@ export function checkLockAcl(acl: readonly Acl[] | undefined): void {
   throw new Error('PATH gets the same ACL, so --acl must grant c, d and r, as in auth::cdrwa')
 }
 
+/** @throws Error if nobody could claim a firing in a node with this ACL */
+export function checkFiringsAcl(acl: readonly Acl[] | undefined): void {
+  if (acl === undefined || (permsOf(acl) & Perms.write) !== 0) return
+  throw new Error('--once writes to PATH/firings, so --acl must grant w, as in auth::cdrwa')
+}
+
 /** Whether the path exists and, unlike `wanted`, lets everyone add or delete contenders. */
 export async function isMoreOpen(
   zk: Client,

@@ -63,6 +63,12 @@ describe('lock and elect', { timeout: 60_000 }, () => {
     assert.match(notices.join(), /must grant c, d and r/)
   })
 
+  it('refuse an ACL under which --once cannot claim a firing', async () => {
+    const { code, notices } = await run('lock /unusable --once 1 --acl world:anyone:cdr -- true')
+    assert.equal(code, 2)
+    assert.match(notices.join(), /must grant w/)
+  })
+
   it("create a persistent path in kazoo's layout", async () => {
     await run('lock /kazoo --layout kazoo -- true')
     assert.deepEqual(await zk.nodeType('/kazoo'), { type: 'persistent' })
