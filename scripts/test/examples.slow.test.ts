@@ -25,7 +25,7 @@ const pages = [
   ...filesBelow('docs', '.md'),
   ...['bench', 'examples', 'interop'].flatMap((folder) => filesBelow(folder, '.md')),
 ]
-/** Blocks that are not run here. interop/mixed/guide runs the migration guide's commands, interop/foreign the Java and Python, and interop/install and interop/services the JavaScript. `typescript` needs third-party packages. */
+/** Blocks that are not run here. interop/mixed/guide runs the migration guide's commands, interop/foreign the Java and Python, and interop/install and interop/services the JavaScript. `typescript` is a fragment, or needs third-party packages. */
 const kindsNotRun = ['go', 'ini', 'java', 'js', 'mermaid', 'python', 'sh', 'text', 'typescript']
 
 const blocks = pages.flatMap((page) => codeBlocksOf(page))
