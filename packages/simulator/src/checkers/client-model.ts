@@ -320,7 +320,10 @@ export class ClientModel {
     if (call === undefined || call.isSettled)
       return this.#says(`call ${returned.call} returns, but it is not pending`)
     // A process that resumes after a pause runs its timers first, and reads the reply only afterwards.
-    const isGivenUp = returned.code === 'OperationTimeout' || returned.code === 'Aborted'
+    const isGivenUp =
+      returned.code === 'OperationTimeout' ||
+      returned.code === 'Aborted' ||
+      (returned.code === 'SessionExpired' && this.#isOver && this.#hasAskedLongEnough(atUs))
     const isLate = isGivenUp && atUs === this.#dueAtUs
     const reply = this.#replyDue(call, isLate)
     if (typeof reply === 'string') return reply

@@ -225,6 +225,8 @@ test('client-promises: what a lost session left is asked about by another sessio
   const never: Outcome = { xid: 1, state: 'neverApplied' }
   assert.equal(after(setX, ofSet, returned(1, 'Ok', stat)), undefined)
   assert.match(after(setX, ofSet, failed('unknown'))!, /says Ok/)
+  const paused = [start, [called(1, setX), invoked(1, setX)], over, asker, [], []]
+  assert.equal(judge(...paused, [told(ofSet), failed('unknown')]), undefined, 'its time was up')
   assert.equal(after(setX, never, failed('no')), undefined)
   assert.match(after(setX, undefined, failed('no'))!, /its outcome is unknown/)
   assert.equal(after(makeX, ofMake, failed('no')), undefined, 'its node is gone')
