@@ -31,21 +31,26 @@ import {
 import type { GeneratedRegion } from './generated-region.ts'
 
 const mainPage = 'docs/performance.md'
+const detailsPage = 'docs/reference/measurements.md'
 
 /** A region is named after its folder in bench/results. */
 const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> = {
   [mainPage]: {
     'peers-comparison': peerTables.comparison,
     tls: renderTlsTable,
+    'peers-leader-changes': peerTables['leader-changes'],
+  },
+  [detailsPage]: {
     'writes-distance': renderWriteTable,
     holder: renderHolderTables,
     writes: renderPublishedWrites,
-    'peers-leader-changes': peerTables['leader-changes'],
     'floods-fairness': floodTables.fairness,
     'storage-restart': storageTables.restart,
     'storage-limit': storageTables.limit,
     'storage-cached': storageTables.cached,
     'storage-durable': storageTables.durable,
+    'changes-delivery': changeTables.delivery,
+    'changes-overhead': changeTables.overhead,
   },
   'README.md': {
     'peers-comparison': (medians) =>
@@ -65,10 +70,6 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
     'partitions-throughput': partitionTables.throughput,
     'partitions-slow-disk': partitionTables['slow-disk'],
     'partitions-move': partitionTables.move,
-  },
-  'docs/guides/changes.md': {
-    'changes-delivery': changeTables.delivery,
-    'changes-overhead': changeTables.overhead,
   },
   'docs/reference/recipes.md': {
     cache: renderCacheMemory,
@@ -91,7 +92,12 @@ export const figureRegions: readonly GeneratedRegion[] = [
       page,
       name,
       render: () =>
-        render(new Medians(newestResults(name), page === mainPage ? mainMachine() : undefined)),
+        render(
+          new Medians(
+            newestResults(name),
+            [mainPage, detailsPage].includes(page) ? mainMachine() : undefined,
+          ),
+        ),
     })),
   ),
 ]
