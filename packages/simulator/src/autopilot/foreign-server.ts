@@ -72,9 +72,13 @@ export class ForeignServer extends EnsembleServer {
     const previous = this.random.pick(down)
     this.wipe()
     this.serverId = previous.serverId
-    const lines = [
-      ...new Set([this.serverId, 1, 2, 3, ...previous.membership!.memberById.keys()]),
-    ].map((id) => `server.${id}=${this.nameOf(id)}:${4_000 + id}:${5_000 + id}:participant`)
+    // An ID has no machine until its holder has learned of it.
+    const peers = [1, 2, 3, ...previous.membership!.memberById.keys()].filter((id) =>
+      this.#ensemble.machines.some(({ host }) => host.name === this.nameOf(id)),
+    )
+    const lines = [...new Set([this.serverId, ...peers])].map(
+      (id) => `server.${id}=${this.nameOf(id)}:${4_000 + id}:${5_000 + id}:participant`,
+    )
     this.#membershipText = [...lines, 'version=7fff00000001'].join('\n')
     this.network.reusedAddress = (hostName) =>
       hostName === previous.host.name && previous.isDown ? this.host : undefined
