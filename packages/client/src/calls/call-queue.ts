@@ -9,6 +9,7 @@
  */
 import type { Platform } from '@quorate/protocol'
 import type { Call } from './call.ts'
+import { RequestCopies } from './request-copies.ts'
 import type { Connection } from '../connection/connection.ts'
 import {
   askOutcomes,
@@ -33,6 +34,7 @@ export interface CallQueueOptions {
 
 export class CallQueue {
   readonly #options: CallQueueOptions
+  readonly #copies: RequestCopies
   #calls = new Set<Call>()
   #connection: Connection | undefined
   /** Whether the client is waiting for the server to report which of the unanswered writes were applied. */
@@ -46,6 +48,7 @@ export class CallQueue {
 
   constructor(options: CallQueueOptions) {
     this.#options = options
+    this.#copies = new RequestCopies(options.platform)
     this.#isTakenOver = options.isTakenOver
   }
 
@@ -153,7 +156,7 @@ export class CallQueue {
 
   #keep(call: Call): void {
     try {
-      call.capture(this.#options.platform)
+      call.capture(this.#copies)
     } catch (error) {
       call.fail('BadArguments', error)
       return

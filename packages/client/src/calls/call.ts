@@ -1,5 +1,6 @@
 /** A pending request: what to send, how to read the reply, and the promise that is settled exactly once. */
-import { type JuteReader, JuteWriter, type OutcomeQuestion, type Platform } from '@quorate/protocol'
+import type { JuteReader, JuteWriter, OutcomeQuestion } from '@quorate/protocol'
+import type { RequestCopies } from './request-copies.ts'
 import { type Abortable, type AbortSignalLike, abortWith } from './calls-by-signal.ts'
 import type { PushedPages } from '../connection/pushed-pages.ts'
 import type { Bounded, DeadlineQueue, Deadlines } from './deadlines.ts'
@@ -153,10 +154,8 @@ export class Call implements Abortable, Bounded {
   }
 
   /** Serializes the request now for a call that is sent later, so that the caller may reuse its buffers. */
-  capture(platform: Platform): void {
-    const writer = new JuteWriter(capturedCapacity, platform)
-    this.operation.write(writer)
-    this.#captured = writer.written()
+  capture(copies: RequestCopies): void {
+    this.#captured = copies.serialize(this.operation)
     this.#hold(this.#captured.length)
   }
 
@@ -309,5 +308,3 @@ export class Call implements Abortable, Bounded {
     return true
   }
 }
-
-const capturedCapacity = 128

@@ -136,10 +136,17 @@ export function checkedVersion({ client: path }: NodePath, version: number): num
 }
 
 export function exists(path: NodePath, watch: boolean, hooks?: WatchHooks): Operation<Stat | null> {
-  return {
-    ...read(OpCode.exists, path, [pathWatchRequest, { path: path.server, watch }], stat, hooks),
-    answerOf: (code) => (code === 'NoNode' ? { value: null } : undefined),
-  }
+  const request = [pathWatchRequest, { path: path.server, watch }] as const
+  const base: Mutable<Operation<Stat | null>> = read(OpCode.exists, path, request, stat, hooks)
+  // A copy of the operation would cost a large part of the call.
+  base.answerOf = nullIfMissing
+  return base
+}
+
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
+
+function nullIfMissing(code: string): { readonly value: null } | undefined {
+  return code === 'NoNode' ? { value: null } : undefined
 }
 
 export function getData(

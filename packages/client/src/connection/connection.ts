@@ -32,6 +32,7 @@ import {
 import { tracedXidMin, tracedXidStartCount } from '@quorate/protocol/internal'
 import type { Credential } from '../auth/credential.ts'
 import { Call } from '../calls/call.ts'
+import { RequestCopies } from '../calls/request-copies.ts'
 import type { FrameSink } from './frame-decoder.ts'
 import { PushedPages } from './pushed-pages.ts'
 import { sync as syncOperation } from '../calls/operations.ts'
@@ -110,6 +111,7 @@ export class Connection implements FrameSink {
   readonly #multiplexer: WatchMultiplexer | undefined
   readonly #exchangesByCall = new WeakMap<Call, WatchExchange>()
   #writer: JuteWriter
+  readonly #copies: RequestCopies
   #isFlushDue = false
   #isAbandoned = false
   /** The server's parameters for remembering write results. Undefined if it remembers none. */
@@ -165,6 +167,7 @@ export class Connection implements FrameSink {
       lengthMax: options.replyBytesMax,
     })
     this.#writer = new JuteWriter(writerCapacity, world.platform)
+    this.#copies = new RequestCopies(world.platform)
     this.#lastSentAtMs = world.clock.nowMs()
   }
 
@@ -302,7 +305,7 @@ export class Connection implements FrameSink {
     this.#writesInFlight++
     call.question = { xid, after: this.#zxid }
     if (!call.isCaptured)
-      call.keep(this.#writer.bytes.slice(start + headerBytes, this.#writer.position))
+      call.keep(this.#copies.copy(this.#writer.bytes, start + headerBytes, this.#writer.position))
   }
 
   /**

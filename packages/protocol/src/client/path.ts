@@ -4,12 +4,16 @@
  */
 import { utf8Decode } from '../platform/utf8.ts'
 
+/** Nearly every path is printable ASCII, and has no component that is empty or starts with a dot. Such a path need not be split. */
+const suspectPart = /\/[/.]|[^ -~]/
+
 /** What is wrong with `path`, as a clause that follows "because", or undefined when it is valid. */
 export function pathProblem(path: string): string | undefined {
   if (path.length === 0) return 'it is empty'
   if (path[0] !== '/') return 'it does not start with /'
   if (path.length === 1) return undefined
   if (path.endsWith('/')) return 'it ends with /'
+  if (!suspectPart.test(path)) return undefined
   const components = path.slice(1).split('/')
   if (components.includes('')) return 'it has an empty component'
   if (components.includes('.') || components.includes('..')) return 'it has a relative component'

@@ -1,0 +1,44 @@
+/**
+ * Copies serialized requests, which the client keeps until they are answered. A buffer for each would be the largest cost of a small write,
+ * so small copies share buffers. Requests are answered in order, so a shared buffer is soon free.
+ */
+import { JuteWriter, type Platform } from '@quorate/protocol'
+
+/** One pending request can keep this much memory alive. */
+const sharedBytes = 4_096
+const smallBytesMax = sharedBytes / 8
+
+export class RequestCopies {
+  readonly #platform: Platform
+  #shared = new Uint8Array(0)
+  #usedBytes = 0
+  #scratch: JuteWriter | undefined
+
+  constructor(platform: Platform) {
+    this.#platform = platform
+  }
+
+  copy(bytes: Uint8Array, start: number, end: number): Uint8Array {
+    const length = end - start
+    if (length > smallBytesMax) return bytes.slice(start, end)
+    if (this.#usedBytes + length > this.#shared.length) {
+      this.#shared = new Uint8Array(sharedBytes)
+      this.#usedBytes = 0
+    }
+    const at = this.#usedBytes
+    this.#usedBytes += length
+    this.#platform.copy(bytes, start, end, this.#shared, at)
+    return this.#shared.subarray(at, at + length)
+  }
+
+  serialize(request: { write(writer: JuteWriter): void }): Uint8Array {
+    const writer = this.#scratch ?? new JuteWriter(smallBytesMax, this.#platform)
+    // A writer that has grown is not kept, also if the request throws.
+    this.#scratch = undefined
+    request.write(writer)
+    if (writer.bytes.length > smallBytesMax) return writer.written()
+    const copy = this.copy(writer.bytes, 0, writer.position)
+    this.#scratch = writer.clear()
+    return copy
+  }
+}
