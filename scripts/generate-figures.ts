@@ -2,6 +2,7 @@
 import { changeTables } from '../bench/changes/changes-report.ts'
 import {
   renderCacheMemory,
+  renderJunitTime,
   renderPendingMemory,
   renderTestKitStart,
 } from '../bench/client/client-report.ts'
@@ -75,6 +76,7 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
     cache: renderCacheMemory,
     'changes-catch-up': changeTables['catch-up'],
   },
+  'docs/guides/testing.md': { junit: renderJunitTime },
   'packages/client/README.md': { pending: renderPendingMemory },
   'packages/testkit/README.md': { testkit: renderTestKitStart },
 }

@@ -21,3 +21,10 @@ export function renderTestKitStart(medians: Medians): string {
   )
   return `In \`npm run bench -- testkit\`, starting a server and creating a node takes a median of ${server} ms, or ${ensemble} ms with three members. ${medians.conditions}`
 }
+
+export function renderJunitTime(medians: Medians): string {
+  const [own, curator, ratio] = ['quorateSeconds', 'testingServerSeconds', 'ratio'].map((figure) =>
+    medians.median('junit', { case: 'five tests', figure })!.toFixed(2),
+  )
+  return `In \`npm run bench -- junit\`, a JVM runs five tests, each with a new server, in ${own} s. That is ${ratio} times the ${curator} s with Curator's \`TestingServer\`. ${medians.conditions}`
+}

@@ -8,11 +8,11 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -26,7 +26,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class QuorateExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
-  private final String name = UUID.randomUUID().toString();
+  private static final AtomicLong lastId = new AtomicLong();
+
+  private final String name = "servers" + lastId.incrementAndGet();
   private final List<String> arguments = new ArrayList<>();
   private volatile String connectString;
   private ExtensionContext owner;
@@ -136,10 +138,12 @@ public final class QuorateExtension
       Thread reader = new Thread(this::readReplies, "quorate");
       reader.setDaemon(true);
       reader.start();
+      // An exiting JVM waits 300 ms for threads that are blocked on another process.
+      Runtime.getRuntime().addShutdownHook(new Thread(process::destroy));
     }
 
     String ask(String request) throws IOException, InterruptedException {
-      String tag = UUID.randomUUID().toString();
+      String tag = "request" + lastId.incrementAndGet();
       var reply = new CompletableFuture<String>();
       replyByTag.put(tag, reply);
       send(tag + "\t" + request + "\n");
