@@ -26,5 +26,5 @@ export function renderJunitTime(medians: Medians): string {
   const [own, curator, ratio] = ['quorateSeconds', 'testingServerSeconds', 'ratio'].map((figure) =>
     medians.median('junit', { case: 'five tests', figure })!.toFixed(2),
   )
-  return `In \`npm run bench -- junit\`, a JVM runs five tests, each with a new server, in ${own} s. That is ${ratio} times the ${curator} s with Curator's \`TestingServer\`. ${medians.conditions}`
+  return `In \`npm run bench -- junit\`, a JVM runs five tests, each with a new server, in a median of ${own} s. That is ${ratio} times the ${curator} s with Curator's \`TestingServer\`. ${medians.conditions}`
 }
