@@ -1,9 +1,12 @@
 /** Upgrades of the Helm chart while pods fail, under the real Kubernetes control plane. See chart/local-cluster.ts. */
 import assert from 'node:assert/strict'
+import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test, type TestContext } from 'node:test'
 import { directoryAt } from '../../harness/earlier-release.ts'
 import type { ProgramResult } from '../../harness/run-program.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { until } from '../../harness/wait.ts'
 import { outputOf } from './chart/api-server.ts'
 import { EnsembleView } from './chart/ensemble-view.ts'
 import { useCluster } from './chart/local-cluster.ts'
@@ -80,7 +83,7 @@ async function install(
   namespace: string,
   { chart = chartDirectory, count = 3 } = {},
 ): Promise<Release> {
-  const release = await new Release(cluster, namespace).open()
+  const release = await new Release(cluster, namespace).openNamespace()
   t.after(() => release[Symbol.asyncDispose]())
   await release.install({ replicas: count, voters: count }, chart)
   await new EnsembleView(release).settles(count)
@@ -257,3 +260,48 @@ for (const [version, commit, count] of [
     await api.request('POST', path, { metadata: { name: 'quorate' }, spec: { podSelector: {} } })
     await upgrade('--reset-values')
   })
+
+async function openNamespace(namespace: string) {
+  await api.createNamespace(namespace)
+  const list = async (kind: string): Promise<string[]> =>
+    (await api.list<KubernetesObject>(namespace, kind)).map(({ metadata }) => metadata.name)
+  return {
+    list,
+    helm: async (verb: string, ...args: readonly string[]): Promise<string> =>
+      outputOf(await api.helm([verb, 'shop', ...args, '--namespace', namespace])),
+  }
+}
+
+describe('under an alias', () => {
+  test('a new release is named after the alias, and two aliases select different pods', async () => {
+    const { helm, list } = await openNamespace('aliases')
+    const parent = parentChart(chartDirectory, ['zookeeper', 'locks'])
+    for (const verb of ['install', 'upgrade']) await helm(verb, parent)
+    assert.deepEqual(await list('statefulsets'), ['shop-locks', 'shop-zookeeper'])
+    const path = '/api/v1/namespaces/aliases/services/shop-locks'
+    const { spec } = await api.request<{ spec: { selector: Record<string, string> } }>('GET', path)
+    assert.equal(spec.selector['app.kubernetes.io/name'], 'locks')
+  })
+
+  test('a release of 0.8.0 keeps its names, also if only its volumes are left', async () => {
+    const { helm, list } = await openNamespace('earlier-alias')
+    const earlier = await directoryAt('4f1b63d4', 'deploy/helm/quorate')
+    const parent = parentChart(chartDirectory, ['zookeeper'])
+    await helm('install', parentChart(earlier, ['zookeeper']))
+    await until(async () => (await list('persistentvolumeclaims')).includes('data-shop-quorate-0'))
+    await helm('upgrade', parent, '--set=zookeeper.replicas=0')
+    assert.deepEqual(await list('statefulsets'), ['shop-quorate'])
+    await helm('uninstall')
+    await helm('install', parent, '--set=zookeeper.replicas=0')
+    assert.deepEqual(await list('statefulsets'), ['shop-quorate'])
+  })
+})
+
+function parentChart(chart: string, aliases: readonly string[]): string {
+  const directory = scratchDirectory('parent-chart')
+  const dependencies = aliases.map((alias) => ({ name: 'quorate', version: '*', alias }))
+  const metadata = { apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies }
+  writeFileSync(join(directory, 'Chart.yaml'), JSON.stringify(metadata))
+  cpSync(chart, join(directory, 'charts', 'quorate'), { recursive: true })
+  return directory
+}

@@ -375,3 +375,13 @@ test('a template has a NetworkPolicy only if the values ask for one', async () =
     assert.equal(kinds.includes('NetworkPolicy'), isRendered, JSON.stringify(networkPolicy))
   }
 })
+
+test('nameOverride replaces the second part of the names, and fullnameOverride both', async () => {
+  for (const [values, name] of [
+    [{}, 'zk-quorate'],
+    [{ nameOverride: 'zookeeper' }, 'zk-zookeeper'],
+    [{ nameOverride: 'zk' }, 'zk'],
+    [{ nameOverride: 'zookeeper', fullnameOverride: 'locks' }, 'locks'],
+  ] as const)
+    assert.equal((await objectsOf(values)).find(isStatefulSet)!.metadata.name, name)
+})

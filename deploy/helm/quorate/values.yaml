@@ -186,5 +186,7 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# Replaces the default name of the objects, RELEASE-quorate.
+# The objects are named RELEASE-quorate, or RELEASE-ALIAS if a parent chart gives this one an alias. The first value replaces the second
+# part, and the second value the whole name. Changing either creates a new ensemble with new volumes.
+nameOverride: ''
 fullnameOverride: ''

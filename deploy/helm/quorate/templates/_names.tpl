@@ -1,6 +1,37 @@
+{{/*
+The chart's part of the objects' names, and their label app.kubernetes.io/name. Under an alias, .Chart.Name is that alias.
+
+Charts up to 0.8.0 used "quorate" under any alias. A release keeps that while it has the StatefulSet or the first volume of that name, and
+always with fullnameOverride, because a selector cannot change.
+*/}}
+{{- define "quorate.shortName" -}}
+{{- if not .Values.nameOverride -}}
+  {{- $name := ternary "quorate" .Chart.Name (not (empty .Values.fullnameOverride)) -}}
+  {{- if and (ne $name "quorate") (not (include "quorate.existsAs" (list . $name))) (include "quorate.existsAs" (list . "quorate")) -}}
+    {{- $name = "quorate" -}}
+  {{- end -}}
+  {{- /* This saves the lookups in later calls. */ -}}
+  {{- $_ := set .Values "nameOverride" $name -}}
+{{- end -}}
+{{- .Values.nameOverride -}}
+{{- end -}}
+
+{{/* Takes a list of the root context and a short name. */}}
+{{- define "quorate.defaultName" -}}
+{{- $release := (first .).Release.Name -}}
+{{- ternary $release (printf "%s-%s" $release (last .)) (contains (last .) $release) -}}
+{{- end -}}
+
+{{/* Takes a list of the root context and a short name. Not empty if the release has servers or data under that name. */}}
+{{- define "quorate.existsAs" -}}
+{{- $namespace := (first .).Release.Namespace -}}
+{{- $name := include "quorate.defaultName" . -}}
+{{- if or (lookup "apps/v1" "StatefulSet" $namespace $name) (lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-0" $name)) }}true{{ end -}}
+{{- end -}}
+
 {{/* At most 42 characters: "-observer" and the controller's revision hash must fit in a label of 63. */}}
 {{- define "quorate.name" -}}
-{{- $default := ternary .Release.Name (printf "%s-quorate" .Release.Name) (contains "quorate" .Release.Name) -}}
+{{- $default := include "quorate.defaultName" (list . (include "quorate.shortName" .)) -}}
 {{- $name := default $default .Values.fullnameOverride -}}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,40}[a-z0-9])?$" $name) -}}
 {{- fail (printf "The name %q must start with a letter and have at most 42 lowercase letters, digits and hyphens. Choose another release name, or set fullnameOverride." $name) -}}
@@ -32,7 +63,7 @@ secure-client: {{ .Values.ports.secureClient }}
 {{- end -}}
 
 {{- define "quorate.selector" -}}
-app.kubernetes.io/name: quorate
+app.kubernetes.io/name: {{ include "quorate.shortName" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
