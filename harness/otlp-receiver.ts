@@ -14,6 +14,8 @@ export interface Span {
   readonly durationMs: number
   /** They include those of the resource. */
   readonly attributes: Readonly<Record<string, string | number>>
+  /** The message of a failed span's status. */
+  readonly error: string | undefined
 }
 
 export interface OtlpReceiver extends AsyncDisposable {
@@ -67,6 +69,7 @@ function spansOf(resourceSpans: Buffer): Span[] {
       startMs: time(7),
       durationMs: time(8) - time(7),
       attributes: Object.fromEntries(pairs),
+      error: fields(span, 15, 2)[0]?.toString(),
     }
   })
 }

@@ -1,6 +1,7 @@
 /** Traces across real servers, with one follower's disk slow and the other follower down. */
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { setTimeout } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import type { KindName } from '../../harness/ensemble-member.ts'
@@ -71,8 +72,8 @@ for (const [mode, lines, fsyncCount, third] of [
     disk.set(fsyncMs)
     for (const server of ensemble.running.filter(({ kind }) => kind !== 'apache')) {
       const session = (await runPython(['-c', kazooWrite, server.address])).output.trim()
-      const [, traceId] = await server.program.awaitOutput(
-        new RegExp(`"${session}".*"setData".*"traceId":"(\\w+)"`),
+      const [, stage, traceId] = await server.program.awaitOutput(
+        new RegExp(`"${session}".*"setData".*"stage":"([\\w-]+)".*"traceId":"(\\w+)"`),
       )
       const explain = (): string => JSON.stringify(spans.map((it) => [it.traceId, it.name]))
       const trace = await eventually(
@@ -86,6 +87,9 @@ for (const [mode, lines, fsyncCount, third] of [
       )
       const roots = trace.filter((it) => !trace.some(({ id }) => id === it.parentId))
       assert.equal(roots.map(({ name }) => name).join(), 'setData')
+      const { attributes } = roots[0]!
+      assert.equal(attributes['quorate.stage'], stage)
+      assert.equal(String(attributes['quorate.ensemble']).split(',').length, 4)
       const fsync = trace.find(({ name }) => name === 'fsync on server 1')!
       assert.ok(fsync.durationMs >= fsyncMs)
       for (const { name, startMs, durationMs } of trace) {
@@ -96,6 +100,20 @@ for (const [mode, lines, fsyncCount, third] of [
       }
     }
   })
+
+test('a write that waits for an election says so', limits, async (t) => {
+  const { spans, leader, other } = await start(t, ['quorate.slowRequestMs=100'])
+  await using session = await RawSession.open(other.port, { timeOut: 40_000 })
+  leader.program.child.kill('SIGSTOP')
+  const written = session.setData('/t/a', '')
+  // This makes the write slow, however fast the election is.
+  await setTimeout(200)
+  await leader.kill()
+  await written
+  const root = () => spans.findLast(({ name }) => name === 'setData')
+  await until(() => root() !== undefined)
+  assert.equal(root()!.attributes['quorate.stage'], 'election')
+})
 
 test('servers choose the same requests when 1,000 clients are slow', limits, async (t) => {
   const { spans, ensemble, disk, other } = await start(t, [])

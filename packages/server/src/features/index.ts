@@ -40,7 +40,7 @@ export async function assemble(
 
   const tracer = features.add(tracing)
   const memory = features.add(memoryFeature(core))
-  const diagnosis = features.add(diagnosisFeature(core, tracer))
+  const diagnosis = features.add(diagnosisFeature(core, tracer, memory))
   const backups = features.add(await backupFeature(core, memory))
   const maintenance = features.add(maintenanceFeature(core, backups))
   const autopilot = features.add(await autopilotFeature(core))

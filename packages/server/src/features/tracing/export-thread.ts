@@ -15,6 +15,13 @@ export interface ExportOptions extends TraceSettings {
   readonly log: LogSink<LogCode>
 }
 
+export interface WorkerOptions {
+  readonly url: string
+  readonly serverId: number
+  readonly ensemble: string | undefined
+  readonly version: string
+}
+
 const stopMsMax = 1_000
 /** The least time between two warnings, and between two starts of the thread. */
 const repeatMs = 300_000
@@ -32,9 +39,10 @@ export class ExportThread {
     options.log.write({ level: 'info', code: 'TRACE_EXPORT_STARTED', message })
   }
 
-  send(parts: readonly TracePart[]): void {
+  /** @param ensemble the name of the ensemble, which is read only when the thread starts */
+  send(parts: readonly TracePart[], ensemble: string | undefined): void {
     try {
-      if (performance.now() - this.#startedAtMs >= repeatMs) this.#worker ??= this.#start()
+      if (performance.now() - this.#startedAtMs >= repeatMs) this.#worker ??= this.#start(ensemble)
       this.#worker?.postMessage(parts)
     } catch {
       this.#exported('the thread cannot start')
@@ -52,7 +60,7 @@ export class ExportThread {
     clearTimeout(timer)
   }
 
-  #start(): Worker {
+  #start(ensemble: string | undefined): Worker {
     const { url, serverId, variables } = this.#options
     this.#startedAtMs = performance.now()
     return new Worker(entryScript(import.meta, './trace-worker.ts'), {
@@ -60,7 +68,7 @@ export class ExportThread {
       // An option of the process may preload the application's instrumentation.
       execArgv: [],
       env: { ...variables, NODE_OPTIONS: '' },
-      workerData: { url, serverId, version: buildVersion },
+      workerData: { url, serverId, ensemble, version: buildVersion } satisfies WorkerOptions,
       resourceLimits: { maxYoungGenerationSizeMb: 4 },
     })
       .on('message', (failure: string | undefined) => this.#exported(failure))

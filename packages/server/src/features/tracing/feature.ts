@@ -15,7 +15,8 @@ export async function tracingFeature(options: ServerOptions): Promise<FeatureWit
   if (settings === undefined) return { view: undefined }
   const module = await import('./server-tracer.ts')
   const serverId = ensemble?.serverId ?? 0
-  const tracer = new module.ServerTracer({ ...settings, log, serverId }, config)
+  const ensembleName = config.ensembleNames?.[0]
+  const tracer = new module.ServerTracer({ ...settings, log, serverId, ensembleName }, config)
   return { view: tracer, close: () => tracer.stop() }
 }
 

@@ -5,13 +5,29 @@ import type { TracedClient, TracedRequest } from '@quorate/replica/internal'
 import { changesTree } from '@quorate/replica/internal'
 import type { Tracer } from '../../core/tracer.ts'
 import { ExportThread, type ExportOptions } from './export-thread.ts'
+import { LastReply } from './last-reply.ts'
 import { rankOf, TraceSelection } from './trace-selection.ts'
 import { idsOf, partsOf, type RequestTiming, type Timing, type TxnTiming } from './trace-spans.ts'
 import { TxnTimer, type TxnTimerOptions } from './txn-timer.ts'
 
+export interface TracerOptions extends ExportOptions {
+  /** Default: the members' addresses name the ensemble. */
+  readonly ensembleName: string | undefined
+}
+
+/** What the diagnosis knows about the server. It is built after the tracer. */
+export interface TraceContext {
+  /** The stage that a `REQUEST_SLOW` event would name. */
+  stageOf(request: RequestTiming): string
+  /** The members' addresses; undefined on a standalone server. */
+  readonly memberAddresses: string | undefined
+}
+
 export class ServerTracer implements Tracer {
   readonly ratio: number
   readonly txns: TxnTimer
+  context: TraceContext | undefined
+  readonly #lastReply = new LastReply()
   readonly #selection: TraceSelection
   readonly #thread: ExportThread
   readonly #unflushedByClient = new Map<TracedClient, RequestTiming[]>()
@@ -22,13 +38,17 @@ export class ServerTracer implements Tracer {
   /** Those of the previous second. */
   #exported: readonly Timing[] = []
 
-  constructor(options: ExportOptions, config: TxnTimerOptions['config']) {
+  constructor(options: TracerOptions, config: TxnTimerOptions['config']) {
     const ratio = (this.ratio = options.ratio)
     this.#thread = new ExportThread(options)
     this.#selection = new TraceSelection(ratio, (timings) => {
       this.#unflushedByClient.clear()
       this.#exported = timings
-      this.#thread.send(partsOf(timings, options.serverId))
+      // A stall is detected only after the requests that it has delayed were answered.
+      for (const it of timings)
+        if (it.isSlow && !('role' in it)) it.stage = this.context?.stageOf(it)
+      const ensemble = options.ensembleName ?? this.context?.memberAddresses
+      this.#thread.send(partsOf(timings, options.serverId), ensemble)
     })
     this.txns = new TxnTimer({ config, ratio }, this.#selection)
   }
@@ -39,6 +59,10 @@ export class ServerTracer implements Tracer {
 
   samplesRead(client: TracedClient, xid: number): boolean {
     return this.#selection.wants(rankOf(client.remotePort, xid), false, false)
+  }
+
+  replied(bytes: Uint8Array, start: number, end: number): void {
+    this.#lastReply.record(bytes, start, end)
   }
 
   answered(client: TracedClient, request: TracedRequest, lastZxid: Zxid, slowMs: number): void {
@@ -55,6 +79,7 @@ export class ServerTracer implements Tracer {
       type,
       rank,
       isSlow,
+      err: this.#lastReply.errorOf(type, xid),
       address: client.remoteAddress,
       port: client.remotePort,
       receivedAtMs,

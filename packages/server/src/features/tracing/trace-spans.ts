@@ -4,7 +4,7 @@
  * 1. No part of a span, not even an ID, depends on a session ID, because a session's password can follow from that.
  */
 import { hash } from 'node:crypto'
-import { opName, type Zxid } from '@quorate/protocol'
+import { ErrorCode, errorName, OpCode, opName, type Zxid } from '@quorate/protocol'
 import { tracedCallKey, tracedXidMin } from '@quorate/protocol/internal'
 
 interface Identity {
@@ -26,7 +26,11 @@ export interface RequestTiming extends Identity {
   readonly port: number
   readonly submittedAtMs: number | undefined
   readonly answeredAtMs: number
+  /** ErrorCode. For a multi, that of the operation that has failed. */
+  readonly err: number
   flushedAtMs?: number
+  /** Where a slow request has spent most of its time. */
+  stage?: string | undefined
 }
 
 /** A transaction on one replica. */
@@ -47,6 +51,8 @@ export interface SpanTree {
   readonly startMs: number
   readonly endMs: number
   readonly attributes?: Readonly<Record<string, string | number | boolean | undefined>>
+  /** Marks the span as failed. */
+  readonly error?: string | undefined
   readonly children?: readonly SpanTree[]
 }
 
@@ -91,14 +97,23 @@ function requestSpan(request: RequestTiming, txn: TxnTiming | undefined): SpanTr
   }
   if (flushedAtMs !== undefined) children.push(span('reply', answeredAtMs, flushedAtMs))
   const name = opName(request.type) ?? 'unknown'
+  const error = errorOf(request)
   const attributes = {
     ...attributesOf(request),
     'db.system.name': 'zookeeper',
     'db.operation.name': name,
     'client.address': request.address,
     'client.port': request.port,
+    'error.type': error,
+    'quorate.stage': request.stage,
   }
-  return { ...span(name, receivedAtMs, flushedAtMs ?? answeredAtMs), attributes, children }
+  return { ...span(name, receivedAtMs, flushedAtMs ?? answeredAtMs), attributes, error, children }
+}
+
+/** That a node is missing is an ordinary answer to `exists`. */
+function errorOf({ type, err }: RequestTiming): string | undefined {
+  if (err === ErrorCode.Ok || (type === OpCode.exists && err === ErrorCode.NoNode)) return undefined
+  return errorName(err) ?? String(err)
 }
 
 function txnSpans(txn: TxnTiming, serverId: number): SpanTree[] {

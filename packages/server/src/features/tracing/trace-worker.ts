@@ -1,13 +1,22 @@
 /** The entry point of the export thread. It receives parts of traces, or undefined to stop, and reports the outcome of each export. */
+import { hostname } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
-import { ROOT_CONTEXT, type SpanContext, SpanKind, trace, TraceFlags } from '@opentelemetry/api'
+import {
+  ROOT_CONTEXT,
+  type SpanContext,
+  SpanKind,
+  SpanStatusCode,
+  trace,
+  TraceFlags,
+} from '@opentelemetry/api'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto'
 import * as resources from '@opentelemetry/resources'
 import * as sdk from '@opentelemetry/sdk-trace'
+import type { WorkerOptions } from './export-thread.ts'
 import type { SpanTree, TracePart } from './trace-spans.ts'
 
 const port = parentPort!
-const { url, serverId, version } = workerData as { url: string; serverId: number; version: string }
+const { url, serverId, ensemble, version } = workerData as WorkerOptions
 const exporter = new OTLPTraceExporter({ url })
 const processor = new sdk.BatchSpanProcessor({
   exporter: {
@@ -31,6 +40,8 @@ const provider = new sdk.TracerProvider({
       'service.name': 'quorate',
       'service.version': version,
       'service.instance.id': String(serverId),
+      'host.name': hostname(),
+      ...(ensemble !== undefined && { 'quorate.ensemble': ensemble }),
     })
     .merge(resources.detectResources({ detectors })),
   sampler: new sdk.AlwaysOnSampler(),
@@ -54,6 +65,7 @@ function record(tree: SpanTree, parent: SpanContext, isRoot = false): void {
   const kind = isRoot ? SpanKind.SERVER : SpanKind.INTERNAL
   const options = { kind, root: isRoot, startTime: originMs + tree.startMs }
   const span = tracer.startSpan(tree.name, options, trace.setSpanContext(ROOT_CONTEXT, parent))
+  if (tree.error !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: tree.error })
   span.setAttributes(tree.attributes ?? {}).end(originMs + tree.endMs)
   for (const child of tree.children ?? []) record(child, span.spanContext())
 }

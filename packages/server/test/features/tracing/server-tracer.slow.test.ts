@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http2'
 import type { AddressInfo } from 'node:net'
+import { hostname } from 'node:os'
 import { test, type TestContext } from 'node:test'
 import * as sdk from '@opentelemetry/sdk-trace'
 import { traceCalls, ZooKeeper } from '@quorate/client'
@@ -80,6 +81,36 @@ for (const lines of ['', 'quorate.partitions=/t/*'])
     for (const { body } of receiver.requests)
       assert.ok(!body.includes(session) && !body.includes(String(zk.sessionId)))
   })
+
+for (const lines of ['', 'quorate.partitions=/t/*'])
+  test(`a root span has the error of its request ${lines}`, async (t) => {
+    await using receiver = await startOtlpReceiver()
+    const { port } = await start(t, receiver.url, {}, lines)
+    await using zk = new ZooKeeper(`127.0.0.1:${port}`)
+    await assert.rejects(zk.get('/missing'))
+    await assert.rejects(zk.delete('/missing'))
+    await assert.rejects(zk.transaction().check('/', -1).check('/', 7).check('/', -1).commit())
+    await zk.exists('/missing')
+    await zk.set('/', '')
+    const names = ['getData', 'delete', 'multi', 'exists', 'setData']
+    const roots = () => names.map((name) => receiver.spans.find((it) => it.name === name))
+    await until(() => roots().every(Boolean))
+    const errors = ['NoNode', 'NoNode', 'BadVersion', undefined, undefined]
+    assert.deepEqual(
+      roots().map((it) => [it!.attributes['error.type'], it!.error]),
+      errors.map((error) => [error, error]),
+    )
+  })
+
+test('the resource names the host and the ensemble', async (t) => {
+  await using receiver = await startOtlpReceiver()
+  const provider = 'org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider'
+  const lines = `authProvider.1=${provider}\nensembleAuthName=shop`
+  await (await start(t, receiver.url, {}, lines)).client.get('/')
+  await until(() => receiver.spans.length > 0)
+  const { attributes } = receiver.spans[0]
+  assert.deepEqual([attributes['host.name'], attributes['quorate.ensemble']], [hostname(), 'shop'])
+})
 
 test("a traced call's IDs come from a random xid and the hour", async (t) => {
   await using receiver = await startOtlpReceiver()
