@@ -21,6 +21,7 @@ export type Need =
   | 'spin'
   | 'kubernetes'
   | 'minio'
+  | 'clickhouse'
   | 'packaging'
   | 'actionlint'
   | 'acceptance'

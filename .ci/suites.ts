@@ -130,6 +130,7 @@ const interopRows = (): readonly Row[] => [
   ['interop/access', 220, 'light', interop('access/!(effects)')],
   ['interop/access-effects', 90, 'heavy', interop('access/effects')],
   ['interop/bucket', 75, 'light', interop('bucket/*', 'minio')],
+  ['interop/clickhouse', 135, 'heavy', interop('clickhouse/replicas', 'clickhouse')],
   ['interop/chart-values', 15, 'light', interop('deploy/chart-values', 'kubernetes')],
   ['interop/client', 255, 'light', interop('client/*')],
   // Chromium aborts its pending requests when another suite adds a network interface.

@@ -6,13 +6,9 @@ import { impatient, installOnce } from '../../harness/cached-install.ts'
 import { ChildProgram } from '../../harness/child-program.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { until } from '../../harness/wait.ts'
+import { type Settings, xml } from './settings.ts'
 
 const version = '3.4.0'
-
-/** The elements of an XML configuration, by name. */
-export interface Settings {
-  readonly [name: string]: Settings | string | number
-}
 
 export class ClickHouse implements AsyncDisposable {
   readonly #program: ChildProgram
@@ -98,10 +94,4 @@ export class ClickHouse implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.#program.kill()
   }
-}
-
-function xml(settings: Settings): string {
-  return Object.entries(settings)
-    .map(([name, value]) => `<${name}>${typeof value === 'object' ? xml(value) : value}</${name}>`)
-    .join('')
 }

@@ -4,6 +4,7 @@ import { startBucket } from './bucket.ts'
 import type { ClickHouse } from './clickhouse.ts'
 
 export const createMap = `CREATE TABLE map (k UInt64, v UInt64) ENGINE = KeeperMap('/map') PRIMARY KEY k`
+const pathLength = 80
 export const strict = 'SETTINGS keeper_map_strict_mode = 1'
 
 export function createQueue(url: string, settings: string): string {
@@ -33,6 +34,17 @@ export async function useKeeperMap(clickhouse: ClickHouse): Promise<void> {
   assert.equal(await totals(), '0\t0')
   await clickhouse.run('DROP TABLE map SYNC', `RESTORE TABLE map FROM Memory('map')`)
   assert.equal(await totals(), '901\t1003')
+  await clickhouse.run('DROP TABLE map SYNC')
+}
+
+/** An INSERT is one multi. With this path, 10,000 rows take 1.7 MB. */
+export async function useLargeInserts(clickhouse: ClickHouse): Promise<void> {
+  const insert = (count: number): Promise<void> =>
+    clickhouse.run(`INSERT INTO map SELECT number, number FROM numbers(${count})`)
+  await clickhouse.run(createMap.replace('/map', `/${'map'.padEnd(pathLength, 'x')}`))
+  for (const count of [13_000, 100_000]) await assert.rejects(insert(count), /Bad arguments/)
+  await insert(10_000)
+  assert.equal(await clickhouse.query('SELECT count() FROM map'), '10000')
   await clickhouse.run('DROP TABLE map SYNC')
 }
 

@@ -41,6 +41,19 @@ async function flagsAt({ port }: EnsembleMember): Promise<string> {
   return Buffer.from(data!).toString('hex')
 }
 
+async function shareObjects(writer: ClickHouse, reader: ClickHouse): Promise<void> {
+  for (const [object, definition, table, engine] of [
+    ['FUNCTION', 'AS (x) -> x + 1', 'functions', reader],
+    ['NAMED COLLECTION', 'AS a = 1', 'named_collections', reader],
+    // chdb does not watch for the workloads of other engines.
+    ['WORKLOAD', '', 'workloads', writer],
+  ] as const) {
+    await writer.run(`CREATE ${object} shared ${definition}`)
+    await engine.awaitRows(`SELECT count() FROM system.${table} WHERE name = 'shared'`, '1')
+    await writer.run(`DROP ${object} shared`)
+  }
+}
+
 await suite('three ClickHouse engines on three servers with all flags', () => {
   const counts = new OperationCounts()
   const disposables = new AsyncDisposableStack()
@@ -58,24 +71,13 @@ await suite('three ClickHouse engines on three servers with all flags', () => {
   after(() => disposables.disposeAsync())
 
   test('KeeperMap', () => features.useKeeperMap(engines[0]!))
+  test('large inserts', () => features.useLargeInserts(engines[0]!))
   test('replicated tables', () => features.useReplicatedTables(engines[0]!))
   test('S3Queue', () => features.useQueues(engines[0]!))
   test('transactions', () => features.useTransactions(engines[0]!))
   test('a refreshable view', () => features.useRefreshableView(engines[0]!))
 
-  test('functions, named collections and workloads', async () => {
-    const [writer, reader] = engines as [ClickHouse, ClickHouse]
-    for (const [object, definition, table, engine] of [
-      ['FUNCTION', 'AS (x) -> x + 1', 'functions', reader],
-      ['NAMED COLLECTION', 'AS a = 1', 'named_collections', reader],
-      // chdb does not watch for the workloads of other engines.
-      ['WORKLOAD', '', 'workloads', writer],
-    ] as const) {
-      await writer.run(`CREATE ${object} shared ${definition}`)
-      await engine.awaitRows(`SELECT count() FROM system.${table} WHERE name = 'shared'`, '1')
-      await writer.run(`DROP ${object} shared`)
-    }
-  })
+  test('functions, named collections and workloads', () => shareObjects(engines[0]!, engines[1]!))
 
   test('concurrent writers get distinct serial IDs, and one wins each strict insert', async () => {
     for (const engine of engines) await engine.run(features.createMap)
@@ -164,6 +166,7 @@ await test('ClickHouse works on RocksDB', async () => {
   await using ensemble = await startEnsemble(storedMode)
   assert.equal(await flagsAt(ensemble.member(1)), '7fcc')
   await using clickhouse = await ClickHouse.start(ensemble.member(1).port)
+  await features.useLargeInserts(clickhouse)
   await features.useTables(clickhouse)
 })
 
@@ -176,6 +179,7 @@ await test('ClickHouse works in one unit of a partitioned ensemble, as its chroo
   await client.create('/tenants')
   await client.create('/tenants/a')
   await using clickhouse = await ClickHouse.start(member.port, { root: '/tenants/a' })
+  await features.useLargeInserts(clickhouse)
   await features.useTables(clickhouse)
 })
 
@@ -251,6 +255,7 @@ await test('ClickHouse works with an Apache ZooKeeper follower, and after that b
   const member = ensemble.member(1)
   assert.equal(await flagsAt(member), 'fffc')
   await using clickhouse = await ClickHouse.start(member.port)
+  await features.useLargeInserts(clickhouse)
   await features.useTables(clickhouse)
   await assertEqualTrees(ensemble)
   await assertNoDigestDiffers(ensemble)
@@ -268,6 +273,10 @@ await test('ClickHouse works under an Apache ZooKeeper leader', async () => {
   await using ensemble = await startEnsemble([], ['quorate', 'quorate', 'apache'])
   assert.equal(await flagsAt(ensemble.member(1)), 'c530')
   await using clickhouse = await ClickHouse.start(ensemble.member(1).port)
+  await clickhouse.run(features.createMap)
+  const insert = 'INSERT INTO map SELECT number, 1 FROM numbers(15000)'
+  await assert.rejects(clickhouse.run(insert), /Bad arguments/)
+  await clickhouse.run('DROP TABLE map SYNC')
   await features.useTables(clickhouse)
   await assertEqualTrees(ensemble)
   await assertNoDigestDiffers(ensemble)

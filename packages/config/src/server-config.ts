@@ -95,6 +95,8 @@ export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSe
   readonly enforceQuota: boolean
   /** `quorate.keeperApi`. Default: false. */
   readonly keeperApi?: boolean
+  /** `quorate.zone` */
+  readonly zone?: string | undefined
   readonly reconfigEnabled: boolean
   readonly extendedTypesEnabled: boolean
   readonly containerCheckIntervalMs: number
@@ -395,6 +397,7 @@ function requestsOf(settings: Settings) {
     connectionThrottle: connectionThrottleOf(settings),
     enforceQuota: settings.switch('enforceQuota'),
     keeperApi: settings.switch('quorate.keeperApi'),
+    zone: settings.optional('quorate.zone') as string | undefined,
     reconfigEnabled: settings.switch('reconfigEnabled'),
     extendedTypesEnabled: settings.switch('extendedTypesEnabled'),
     containerCheckIntervalMs: settings.integer('znode.container.checkIntervalMs'),

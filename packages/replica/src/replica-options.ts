@@ -35,6 +35,8 @@ export interface SaslOptions {
 export interface ReplicaOptions extends PreparerOptions {
   /** The value of myid, or 1 for a standalone server. Session ids start with it. */
   readonly serverId: number
+  /** The server's failure domain, which ClickHouse reads from `/keeper/availability_zone`. Default: that node does not exist. */
+  readonly zone?: string | undefined
   readonly tickTimeMs: number
   readonly minSessionTimeoutMs: number
   readonly maxSessionTimeoutMs: number

@@ -36,7 +36,7 @@ export const autopilotKeys: readonly ConfigKey[] = keysOf(
     {
       name: 'quorate.zone',
       kind: text('1 to 63 letters, digits, dots, hyphens and underscores'),
-      doc: 'The failure domain of this server, such as a rack or an availability zone. Autopilot spreads the voters over the zones.',
+      doc: 'The failure domain of this server, such as a rack or an availability zone. Autopilot spreads the voters over the zones, and [ClickHouse](../guides/clickhouse.md) can prefer a server in its own.',
     },
     {
       name: 'quorate.leaderZone',

@@ -177,7 +177,7 @@ const table = {
   SESSION_MOVED: { area: 'clients', level: 'warn', meaning: 'A session reconnected, so its old connection is closed.' },
   CONNECTIONS_RELEASED: { area: 'clients', level: 'info', meaning: 'A leader change closed client connections, which the fields count by [reason](diagnostics.md#released-connections). The clients reconnect with their sessions.' },
   CONNECT_REFUSED: { area: 'clients', level: 'warn', meaning: 'A connect request was refused, for example because this server is behind the client, read-only or out of memory.', action: 'If it repeats, see the cause in the message.' },
-  FRAME_LENGTH: { area: 'clients', level: 'warn', meaning: 'A request’s length is invalid or too large. The connection is closed.', action: 'Send smaller requests, or raise `jute.maxbuffer` on servers and clients.' },
+  FRAME_LENGTH: { area: 'clients', level: 'warn', meaning: 'A request’s length is invalid or too large. The connection is closed, except that a long request of ClickHouse only fails.', action: 'Send smaller requests, or raise `jute.maxbuffer` on servers and clients.' },
   FRAME_TOO_SHORT: { area: 'clients', level: 'warn', meaning: 'A request is too short to contain a header. The connection is closed.', action: 'Fix the client.' },
   UNKNOWN_OP: { area: 'clients', level: 'warn', meaning: 'A client sent an unknown request type. The connection is closed.', action: 'See [compatibility](compatibility.md).' },
   AUTH_FAILED: { area: 'clients', level: 'warn', meaning: 'A client’s credentials were rejected. The connection is closed, except over HTTP, with `allowSaslFailedClients`, or for the administrator’s `digest` name.', action: 'Correct the credentials.' },

@@ -3,6 +3,7 @@
  * in their input until it is admitted. A request passes, in this order:
  *
  * - the grants, which refuse it;
+ * - the bounds on the length of ClickHouse's requests, which refuse it;
  * - the administrator's limits, which delay or refuse it;
  * - the memory budget, which refuses new load while it is used up;
  * - the bounds on requests in flight, the client's own and the server's;
@@ -29,6 +30,7 @@ import type { RefusalReport } from '../access/refusals.ts'
 import type { AuditSink } from '../audit/audit-event.ts'
 import { auditRefusal } from '../audit/auditor.ts'
 import { changesTree, isWrite, operationOf } from '../front/operations.ts'
+import { hasLostBody } from '../keeper/long-requests.ts'
 import { unlessMalformed } from '../malformed-record.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
@@ -174,10 +176,7 @@ export class Admission implements AdmissionView {
     const denial = gate.isActive ? gate.judge(client, operation, bytes, start, end) : ErrorCode.Ok
     if ((this.#limits?.limits.length ?? 0) > 0) {
       const frame = { bytes, start, end }
-      const isForeign = denial !== ErrorCode.Ok || (gate.isActive && gate.isForeign(client, frame))
-      // The rules may have changed while the request waited.
-      if (isForeign !== client.isForeign) this.#limits!.cancel(client)
-      client.isForeign = isForeign
+      this.#noteForeign(client, frame, denial)
       const reservation = client.reservation ?? this.#limits!.reserve(client, frame, isLogged)
       if (typeof reservation === 'number') return this.#awaitReplies(client, 'limit', reservation)
       client.reservation = reservation
@@ -187,8 +186,9 @@ export class Admission implements AdmissionView {
       this.#ports.memory?.isFull === true &&
       !isExempt(client.peer) &&
       isNewLoad({ bytes, start, end }, this.#ports.tree)
+    const wasTooLong = hasLostBody(type, end - start) && client.peer.isKeeperClient === true
     const isRefused =
-      denial !== ErrorCode.Ok || lacksMemory || client.reservation?.isRefused === true
+      denial !== ErrorCode.Ok || wasTooLong || lacksMemory || client.reservation?.isRefused === true
     if (isRefused) isLogged = false
     const { outstandingCount } = client.peer
     if (outstandingCount > 0) {
@@ -231,10 +231,34 @@ export class Admission implements AdmissionView {
     )
       if (gate.noteWatches(client, { bytes, start, end })) this.#ports.requestTurnEnd()
     if (!isRefused) return 'admitted'
-    if (denial === ErrorCode.Ok && lacksMemory) this.#ports.memory.refused()
-    if (denial !== ErrorCode.Ok) this.#denied(client, { bytes, start, end })
-    client.refusal = denial || (lacksMemory ? ErrorCode.SystemError : ErrorCode.QuotaExceeded)
+    client.refusal = wasTooLong
+      ? ErrorCode.BadArguments
+      : this.#reportRefusal(client, { bytes, start, end }, denial, lacksMemory)
     return 'refused'
+  }
+
+  #noteForeign(client: AdmittedClient, frame: Frame, denial: ErrorCode): void {
+    const { gate } = this.#ports
+    const isForeign = denial !== ErrorCode.Ok || (gate.isActive && gate.isForeign(client, frame))
+    // The rules may have changed while the request waited.
+    if (isForeign !== client.isForeign) this.#limits!.cancel(client)
+    client.isForeign = isForeign
+  }
+
+  /** @returns the error for the client */
+  #reportRefusal(
+    client: AdmittedClient,
+    frame: Frame,
+    denial: ErrorCode,
+    lacksMemory: boolean,
+  ): ErrorCode {
+    if (denial !== ErrorCode.Ok) {
+      this.#denied(client, frame)
+      return denial
+    }
+    if (!lacksMemory) return ErrorCode.QuotaExceeded
+    this.#ports.memory!.refused()
+    return ErrorCode.SystemError
   }
 
   /**

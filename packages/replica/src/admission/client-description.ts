@@ -13,6 +13,8 @@ export interface AdmittedConnection {
   /** The requests that were admitted and are not answered yet. */
   readonly outstandingCount: number
   readonly replyAccount: ReplyAccount
+  /** Whether the client has read Keeper's flags. Default false. */
+  readonly isKeeperClient?: boolean
   /** Shows the client that the server is alive, although its pings are not answered yet. */
   sendHeartbeat(): void
 }

@@ -5,9 +5,20 @@
  * A reader either has frames passed to it by {@link FrameSplitter.take}, which copies only those that must wait, or keeps all input and
  * follows it with a cursor of its own.
  */
-import { assertInvariant, type BufferPool, purePlatform, readInt32 } from '@quorate/protocol'
+import {
+  assertInvariant,
+  type BufferPool,
+  purePlatform,
+  readInt32,
+  writeInt32,
+} from '@quorate/protocol'
 
 const noBytes = new Uint8Array(0)
+/** The xid and the type of a request. */
+const headerBytes = 8
+
+/** `shorten` keeps only the frame's header, which must have arrived. The rest is discarded as it arrives. */
+export type FrameVerdict = 'accept' | 'shorten' | 'invalid'
 
 /** @returns whether to go on, or `later` to stop and be given the same frame again */
 export type FrameHandler = (bytes: Uint8Array, start: number, end: number) => boolean | 'later'
@@ -21,10 +32,8 @@ export function shortFrame(length: number): string {
 }
 
 export class FrameSplitter {
-  /** Judges a frame above the maximum length, from its length prefix to the end of the input so far. It returns undefined to accept it. */
-  longFrameProblem:
-    | ((bytes: Uint8Array, start: number, end: number) => string | undefined)
-    | undefined
+  /** Judges a frame above the maximum length, from its length prefix to the end of the input so far. Default: it is invalid. */
+  judgeLongFrame: ((bytes: Uint8Array, start: number, end: number) => FrameVerdict) | undefined
   bytes: Uint8Array = noBytes
   /** The offsets of `bytes[0]`, of the first kept byte, and of the end of the input. */
   base = 0
@@ -32,6 +41,8 @@ export class FrameSplitter {
   end = 0
   readonly #lengthMax: number
   readonly #pool: BufferPool | undefined
+  /** How much of a shortened frame has yet to arrive. */
+  #unwantedLength = 0
 
   constructor(lengthMax: number, pool?: BufferPool) {
     this.#lengthMax = lengthMax
@@ -48,6 +59,7 @@ export class FrameSplitter {
    * @returns an error message if a frame's length is invalid, otherwise undefined
    */
   take(bytes: Uint8Array, start: number, end: number, handle: FrameHandler): string | undefined {
+    if (this.#unwantedLength > 0) start = this.#skipUnwanted(start, end)
     const isKept = this.keptLength > 0
     if (isKept) {
       this.keep(bytes, start, end)
@@ -55,22 +67,27 @@ export class FrameSplitter {
       start = this.released - this.base
       end = this.end - this.base
     }
-    let problem: string | undefined
+    let verdict: FrameVerdict = 'accept'
     for (let next: ReturnType<FrameHandler> = true; next === true && end - start >= 4;) {
       const frameEnd = start + 4 + readInt32(bytes, start)
-      problem = this.#lengthProblem(bytes, start, end)
-      if (problem !== undefined || frameEnd > end) break
+      verdict = this.#judge(bytes, start, end)
+      if (verdict !== 'accept' || frameEnd > end) break
       next = handle(bytes, start + 4, frameEnd)
       if (next !== 'later') start = frameEnd
     }
+    const problem =
+      verdict === 'invalid' ? invalidLength(readInt32(bytes, start), this.#lengthMax) : undefined
     if (problem !== undefined) start = end
     if (isKept) this.release(this.base + start)
     else this.keep(bytes, start, end)
-    return problem
+    if (verdict !== 'shorten') return problem
+    this.#shorten(this.released)
+    return this.take(noBytes, 0, 0, handle)
   }
 
   /** Adds input without splitting it. */
   keep(bytes: Uint8Array, start: number, end: number): void {
+    if (this.#unwantedLength > 0) start = this.#skipUnwanted(start, end)
     if (start === end) return
     if (this.end - this.base + end - start > this.bytes.length) this.#makeRoom(end - start)
     purePlatform.copy(bytes, start, end, this.bytes, this.end - this.base)
@@ -102,23 +119,52 @@ export class FrameSplitter {
     return readInt32(this.bytes, offset - this.base)
   }
 
-  /** A frame of an invalid length counts as complete, so that it is refused at once. */
+  /** A frame of an invalid length counts as complete, so that it is refused at once. The frame may be shortened by this call. */
   hasFrameAt(offset: number): boolean {
-    const bodyBytes = this.end - offset - 4
+    if (this.end - offset < 4) return false
     return (
-      bodyBytes >= 0 && (this.lengthAt(offset) <= bodyBytes || this.problemAt(offset) !== undefined)
+      this.#isCompleteAt(offset) ||
+      this.problemAt(offset) !== undefined ||
+      this.#isCompleteAt(offset)
     )
   }
 
+  /** The frame may be shortened by this call. */
   problemAt(offset: number): string | undefined {
-    return this.#lengthProblem(this.bytes, offset - this.base, this.end - this.base)
+    const verdict = this.#judge(this.bytes, offset - this.base, this.end - this.base)
+    if (verdict === 'shorten') this.#shorten(offset)
+    return verdict === 'invalid' ? invalidLength(this.lengthAt(offset), this.#lengthMax) : undefined
   }
 
-  #lengthProblem(bytes: Uint8Array, start: number, end: number): string | undefined {
+  #isCompleteAt(offset: number): boolean {
+    return this.lengthAt(offset) <= this.end - offset - 4
+  }
+
+  #judge(bytes: Uint8Array, start: number, end: number): FrameVerdict {
     const length = readInt32(bytes, start)
-    if (length > 0 && length <= this.#lengthMax) return undefined
-    if (length > 0 && this.longFrameProblem) return this.longFrameProblem(bytes, start, end)
-    return invalidLength(length, this.#lengthMax)
+    if (length <= 0) return 'invalid'
+    if (length <= this.#lengthMax) return 'accept'
+    return this.judgeLongFrame?.(bytes, start, end) ?? 'invalid'
+  }
+
+  /** Removes the body of the kept frame at this offset. Later input moves up. */
+  #shorten(offset: number): void {
+    const bodyStart = offset + 4 + headerBytes
+    const bodyLength = this.lengthAt(offset) - headerBytes
+    const arrivedLength = Math.min(bodyLength, this.end - bodyStart)
+    assertInvariant(arrivedLength >= 0, 'a frame is shortened after its header has arrived')
+    const at = bodyStart - this.base
+    writeInt32(this.bytes, offset - this.base, headerBytes)
+    this.bytes.copyWithin(at, at + arrivedLength, this.end - this.base)
+    this.end -= arrivedLength
+    this.#unwantedLength += bodyLength - arrivedLength
+  }
+
+  /** @returns where the wanted input starts */
+  #skipUnwanted(start: number, end: number): number {
+    const length = Math.min(this.#unwantedLength, end - start)
+    this.#unwantedLength -= length
+    return start + length
   }
 
   #makeRoom(length: number): void {

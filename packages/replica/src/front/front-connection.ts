@@ -32,6 +32,7 @@ import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import { ReplyAccount } from './reply-account.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
+import type { RequestTracer } from './request-tracer.ts'
 import { ConnectionLease, type ConnectionLeases } from '../sessions/connection-leases.ts'
 import { type SharedBody, UnreadBodies } from './shared-replies.ts'
 import { thresholdDefaults, type Thresholds } from './thresholds.ts'
@@ -46,6 +47,7 @@ export interface FrontHost {
   readonly isCrowded?: boolean
   readonly thresholds?: Thresholds
   readonly gate?: AccessGate
+  readonly tracer?: RequestTracer | undefined
   readonly leases?: ConnectionLeases<FrontConnection>
   /** The connection has output, which must be flushed before the event-loop iteration ends. */
   outputAppeared(connection: FrontConnection): void
@@ -247,6 +249,7 @@ export abstract class FrontConnection implements ConnectionView {
   }
 
   endReply(): void {
+    this.#host.tracer?.replied(this.#out.bytes, this.#replyStart + 4, this.#out.position)
     if (this.#ending !== undefined) return this.#sendShared(this.#ending.body, this.#ending.length)
     this.endFrame()
     this.countReply(this.#out.position - this.#replyStart)

@@ -13,10 +13,10 @@ import { Admission, type AdmissionPorts, type Verdict } from '../admission/admis
 import { largeBytes } from '../admission/traffic-meter.ts'
 import { Queue } from '../collections/queue.ts'
 import { TransientMap } from '../collections/transient-map.ts'
-import { BatchReads } from '../keeper/batch-reads.ts'
+import { LongRequests } from '../keeper/long-requests.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { AnsweredRequest } from '../monitoring/service-observer.ts'
-import { invalidLength } from './frame-splitter.ts'
+import type { FrameVerdict } from './frame-splitter.ts'
 import type { FrontConnection, FrontHost } from './front-connection.ts'
 import type { FrontStats } from './front-stats.ts'
 import { ReplyBuffers } from './reply-buffers.ts'
@@ -75,7 +75,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
   readonly platform: Platform
   readonly juteMaxBuffer: number
   readonly thresholds: Thresholds
-  readonly tracer?: RequestTracer | undefined
+  readonly tracer: RequestTracer | undefined
   readonly #backend: Backend<Connection>
   readonly #options: FrontOptions
   /** A reload changes the value. */
@@ -83,7 +83,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
   readonly #connections = new TransientMap<number, Connection>()
   readonly #unread: UnreadOutput<Connection>
   readonly #silent: SilentConnections<Connection>
-  readonly #batches: BatchReads
+  readonly #longRequests: LongRequests
   /** The connections with output that has not been flushed. */
   #dirty: Connection[] = []
   /** Those whose events wait for a later iteration. */
@@ -120,7 +120,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
     this.#unread = new UnreadOutput(options.queuedBytesTotalMax)
     this.replies = new SharedReplies(options.queuedBytesTotalMax / 32)
     this.#silent = new SilentConnections(options.tickTimeMs, this.nowMs)
-    this.#batches = new BatchReads(options)
+    this.#longRequests = new LongRequests(options)
   }
 
   get nowMs(): number {
@@ -138,10 +138,8 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
     }
     connection.admitted = this.admission.open(description, () => this.#backend.resume(connection))
     this.#connections.set(connection.admitted.ordinal, connection)
-    splitter.longFrameProblem = (bytes, start, end) =>
-      connection.isKeeperClient && !connection.isClosed
-        ? this.#batches.problemOf(splitter, { bytes, start, end })
-        : invalidLength(readInt32(bytes, start), this.juteMaxBuffer)
+    splitter.judgeLongFrame = (bytes, start, end) =>
+      this.#judgeLongFrame(connection, { bytes, start, end })
   }
 
   has(connection: Connection): boolean {
@@ -157,7 +155,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
     connection.releaseBodies()
     this.#connections.delete(connection.admitted.ordinal, connection)
     this.admission.close(connection.admitted)
-    this.#batches.forget(connection.splitter)
+    this.#longRequests.forget(connection.splitter)
     this.#unread.forget(connection)
   }
 
@@ -384,6 +382,16 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
     this.#unread.grew(connection)
     for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
       this.#dropSlow(it, `all clients together exceed the limit of ${this.#unread.bytesMax}`)
+  }
+
+  #judgeLongFrame(connection: Connection, arrived: Frame): FrameVerdict {
+    if (!connection.isKeeperClient || connection.isClosed) return 'invalid'
+    const problem = this.#longRequests.problemOf(connection.splitter, arrived)
+    if (problem === undefined) return 'accept'
+    const message = `${problem}. It fails with BadArguments, and the session continues. Use smaller batches in ClickHouse, or raise jute.maxbuffer on all servers.`
+    const { logFields: fields } = connection
+    this.#backend.report({ level: 'warn', code: 'FRAME_LENGTH', message, fields })
+    return 'shorten'
   }
 
   #flushPostponed(countMax: number): void {

@@ -56,6 +56,9 @@ export class KeeperApi {
   writeError(type: number, reader: JuteReader, capabilities = 0): number {
     const isKnownToLeader = this.#parts.host.authority.lacksKeeperWrites !== true
     if (this.#isOn && isKnownToLeader) return ErrorCode.Ok
+    // An Apache ZooKeeper leader does not bound the transaction, which its followers could then fail to read.
+    if (!isKnownToLeader && reader.remaining > this.#parts.options.juteMaxBuffer)
+      return ErrorCode.BadArguments
     if (!this.#includes(type, reader, isKeeperWrite)) return ErrorCode.Ok
     if (!this.#isOn && this.#includes(type, reader, (it) => needsKeeperApi(it, capabilities)))
       return ErrorCode.MarshallingError
@@ -110,6 +113,6 @@ export class KeeperApi {
     // Quorate's own client announces capabilities, and always gets ZooKeeper's encoding.
     if (isFlags && type === OpCode.getData && connection.capabilities === undefined)
       connection.keeperFlags ??= flags
-    return keeperNodeResult(request, flags)
+    return keeperNodeResult(request, flags, options.zone)
   }
 }

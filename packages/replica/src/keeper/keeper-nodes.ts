@@ -1,4 +1,4 @@
-/** `/keeper` and its two children. They differ between servers, so they are not in the tree, and the root does not list them. */
+/** `/keeper` and its children. They differ between servers, so they are not in the tree, and the root does not list them. */
 import {
   ChildFilter,
   encode,
@@ -16,18 +16,26 @@ import { keeperPath } from '@quorate/tree/internal'
 import type { ReadRequest } from '../requests/read-request.ts'
 import { encodeKeeperFlags, keeperApiVersion, type KeeperFlags } from './keeper-flags.ts'
 
-const names = ['feature_flags', 'api_version']
-const childPaths = names.map((name) => utf8Encode(`/keeper/${name}`))
+const flagNames = ['feature_flags', 'api_version']
+const allNames = [...flagNames, 'availability_zone']
+const childPaths = allNames.map((name) => utf8Encode(`/keeper/${name}`))
+const flagPaths = childPaths.slice(0, flagNames.length)
 
 /** Whether the path is one of those that ClickHouse reads to learn what a server can do. */
 export function isKeeperFlagsPath(bytes: Uint8Array, start: number, end: number): boolean {
-  return childPaths.some((path) => spanEquals(path, bytes, start, end))
+  return flagPaths.some((path) => spanEquals(path, bytes, start, end))
 }
 
-/** @returns undefined unless the request's path is one of the three nodes */
-export function keeperNodeResult(request: ReadRequest, flags: KeeperFlags): Uint8Array | undefined {
+/** @returns undefined unless the request's path is one of these nodes */
+export function keeperNodeResult(
+  request: ReadRequest,
+  flags: KeeperFlags,
+  zone: string | undefined,
+): Uint8Array | undefined {
   const { type, bytes, pathStart, pathEnd } = request
   const allValues = [encodeKeeperFlags(flags), utf8Encode(keeperApiVersion(flags))]
+  if (zone !== undefined) allValues.push(utf8Encode(zone))
+  const names = allNames.slice(0, allValues.length)
   const isTop = spanEquals(keeperPath, bytes, pathStart, pathEnd)
   const data = isTop
     ? new Uint8Array(0)

@@ -119,3 +119,32 @@ test('the memory of a large frame is released once the frame is handled', async 
   await untilCollected([buffer])
   assert.equal(splitter.keptLength, 0)
 })
+
+test('either kind of reader gets only the header of a shortened frame, whose body is not kept', () => {
+  const withHeaders = fc.array(fc.uint8Array({ minLength: 8, maxLength: 60, size: 'max' }))
+  fc.assert(
+    fc.property(withHeaders, shares, fc.boolean(), (sent, cuts, hasCursor) => {
+      const splitter = new FrameSplitter(20)
+      splitter.judgeLongFrame = (_bytes, start, end) => (end - start < 12 ? 'accept' : 'shorten')
+      const got: Uint8Array[] = []
+      const handle = (bytes: Uint8Array, start: number, end: number): boolean =>
+        got.push(bytes.slice(start, end)) > 0
+      for (const piece of pieces(stream(sent), cuts)) {
+        if (hasCursor) splitter.keep(piece, 0, piece.length)
+        else assert.equal(splitter.take(piece, 0, piece.length, handle), undefined)
+        for (let at = splitter.released; splitter.hasFrameAt(at); at = splitter.released) {
+          assert.equal(splitter.problemAt(at), undefined)
+          const end = at + 4 + splitter.lengthAt(at)
+          handle(splitter.bytes, at + 4 - splitter.base, end - splitter.base)
+          splitter.release(end)
+        }
+        assert.ok(splitter.keptLength < 24)
+      }
+      assert.deepEqual(
+        got,
+        sent.map((frame) => (frame.length > 20 ? frame.slice(0, 8) : frame)),
+      )
+    }),
+    { numRuns: 500 },
+  )
+})

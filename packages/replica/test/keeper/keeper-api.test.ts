@@ -49,6 +49,13 @@ test('without the setting, the nodes and the operations do not exist', () => {
   assert.equal(exists(client, '/a').err, ErrorCode.NoNode)
 })
 
+test('/keeper/availability_zone exists only on a server with a zone', () => {
+  const read = { type: OpCode.getData, path: '/keeper/availability_zone' }
+  assert.equal(askRead(sample('memory').client, read).err, ErrorCode.NoNode)
+  const { client } = sample('memory', { zone: 'eu-1a' })
+  assert.deepEqual(decode(getDataResponse, askRead(client, read).body).data, utf8Encode('eu-1a'))
+})
+
 test('the flags leave out what the mode lacks', () => {
   const { client } = sample('memory')
   assert.equal(readFlags(client), 'fffc')

@@ -58,7 +58,7 @@ function logIn(client: TestClient, user: string): string[] {
 }
 
 for (const name of ['setWatches', 'setWatches2'] as const)
-  test(`${name} sends no event for a node that the client may not read`, () => {
+  test(`${name} sends no event for a node that the client may not read (CVE-2026-59739)`, () => {
     assert.deepEqual(protectedTree().restore(missed, OpCode[name]), ['1 /public'])
   })
 

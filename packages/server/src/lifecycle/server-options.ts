@@ -34,6 +34,7 @@ export function replicaOptionsOf(config: ServerConfig, member?: EnsembleConfig):
     extendedTypesEnabled: config.extendedTypesEnabled,
     enforceQuota: config.enforceQuota,
     keeperApi: config.keeperApi,
+    zone: config.zone,
     skipAcl: config.skipAcl,
     userSasl,
     anySaslUserId: config.clientSasl?.anyUserId,

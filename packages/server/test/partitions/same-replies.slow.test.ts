@@ -300,6 +300,25 @@ describe('a partitioned server with quorate.keeperApi', { timeout: 120_000 }, ()
     }
   })
 
+  it('applies a multi above jute.maxbuffer, and refuses a longer one without closing', async () => {
+    await create(partitioned, '/tm', '/tm/a')
+    await placed(partitioned, ['/tm/a'])
+    await using client = await RawSession.open(partitioned.port)
+    await client.get('/tm/a')
+    await client.call(OpCode.getData, pathWatchRequest, flags)
+    const data = new Uint8Array(100_000)
+    for (const [length, expected] of [
+      [200, ErrorCode.BadArguments],
+      [17, ErrorCode.Ok],
+    ]) {
+      const rows = Array.from({ length }, (_, i) =>
+        keeper.createIfNotExists(`/tm/a/${i}`, { data }),
+      )
+      assert.equal((await client.call(OpCode.multi, multiRequest, rows)).err, expected)
+    }
+    assert.equal((await client.get('/tm/a/16')).toString().length, data.length)
+  })
+
   it('neither advertises nor performs what would span units', async () => {
     await create(partitioned, '/t', '/t/a', '/other')
     await placed(partitioned, ['/t/a'])

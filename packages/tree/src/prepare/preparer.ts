@@ -29,7 +29,7 @@ import { OpPreparer } from './op-preparer.ts'
 import { PendingChanges } from './pending-changes.ts'
 import type { PendingNode } from './pending-node.ts'
 import type { QuotaManager } from '../quota/quota-manager.ts'
-import type { PreparerOptions, RequestContext } from './request-context.ts'
+import { type PreparerOptions, type RequestContext, txnBytesMax } from './request-context.ts'
 import type { TreeState } from '../store/tree-state.ts'
 import { RequestCheck } from './request-check.ts'
 import { writeStatMark } from '../apply/txn-op.ts'
@@ -40,6 +40,10 @@ import { nextOperation, WriteRequest } from './write-request.ts'
  * transaction from its leader and from a log (ZOOKEEPER-4306).
  */
 const listedBytesMax = 1_000_000
+
+/** The size of a transaction's digest, and of an operation that has failed or follows a failed one. */
+const digestBytes = 12
+const failedOpBytes = 12
 
 export class Preparer {
   /** The CRC over path and data of the last transaction if it is a create or setData, for `Tree.apply`; else −1. */
@@ -201,9 +205,15 @@ export class Preparer {
     this.#begin()
     const start = writer.position
     this.#writeHeader(OpCode.multi, context, writer)
-    const failure = this.#prepareSubOps(count, writer, () =>
-      this.#prepareSubOp(reader, context, writer),
-    )
+    // Only with Keeper's API can a request exceed `jute.maxbuffer`.
+    const { keeperApi, juteMaxBuffer } = this.#options
+    const endMax = keeperApi === true ? start + txnBytesMax(juteMaxBuffer) - digestBytes : Infinity
+    let leftCount = count
+    const failure = this.#prepareSubOps(count, writer, () => {
+      const err = this.#prepareSubOp(reader, context, writer)
+      const fits = writer.position + --leftCount * failedOpBytes <= endMax
+      return err === ErrorCode.Ok && !fits ? ErrorCode.BadArguments : err
+    })
     // Apache ZooKeeper notices only at this point that it cannot read the operation, and then fails the whole request.
     if (failure === ErrorCode.MarshallingError)
       this.#rewriteAsError(failure, context, writer, start)

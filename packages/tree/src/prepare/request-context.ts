@@ -27,3 +27,8 @@ export interface PreparerOptions {
   /** Longest frame from a client, in bytes. */
   readonly juteMaxBuffer: number
 }
+
+/** The longest transaction that Apache ZooKeeper reads from its leader or its log: `jute.maxbuffer` plus an extra size of as much. */
+export function txnBytesMax(juteMaxBuffer: number): number {
+  return 2 * juteMaxBuffer
+}

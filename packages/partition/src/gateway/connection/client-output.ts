@@ -142,7 +142,9 @@ export class ClientOutput {
     // The events that a login releases follow its reply.
     if (request.type !== OpCode.auth && request.type !== OpCode.sasl) this.#releaseHeld()
     writeInt32(bytes, start, request.type === OpCode.ping ? Xid.ping : request.xid)
-    if (this.#shared.front.tracer !== undefined) request.zxid = readLong(bytes, start + zxidAt)
+    const { tracer } = this.#shared.front
+    if (tracer !== undefined) request.zxid = readLong(bytes, start + zxidAt)
+    tracer?.replied(bytes, start, end)
     // 0 and -1 stand for no zxid, as in the reply to an auth packet.
     if (readLong(bytes, start + zxidAt) > 0)
       writeLong(bytes, start + zxidAt, this.nextHeaderZxid(isUpToDate))
