@@ -17,6 +17,7 @@ import { runZkCli } from '../../harness/foreign-programs.ts'
 import { Kdc } from '../../harness/kdc.ts'
 import { quorate, startQuorate } from '../../harness/quorate-server.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
+import { SecurityContext } from '../../packages/gssapi/src/native/security-context.ts'
 
 const service = 'zookeeper/localhost'
 const rules = 'RULE:[2:$2;$1](batch;.*)s/(.*);(.*)/$2-$1/ RULE:[1:$1@$0](odd@.*) DEFAULT'
@@ -148,6 +149,20 @@ describe('Kerberos', { timeout: 240_000 }, () => {
       await refused(() => ({ isAsync: true, start, answer: () => undefined }), /server rejected/)
     }
     await ours.program.awaitOutput(/replay of an earlier login[^]*replay of an earlier login/)
+  })
+
+  test('a client cannot act as another user (CVE-2026-100252)', async (t) => {
+    // oxlint-disable-next-line typescript/unbound-method -- it is called with its object
+    const { wrap } = SecurityContext.prototype
+    const { mock } = t.mock.method(
+      SecurityContext.prototype,
+      'wrap',
+      function asAdmin(this: SecurityContext, choice: Uint8Array) {
+        return wrap.call(this, Buffer.concat([choice, Buffer.from('admin')]))
+      },
+    )
+    assert.equal(await identity(as('alice')), 'alice')
+    assert.equal(mock.callCount(), 1)
   })
 
   test('an unresponsive KDC blocks neither the event loop nor file I/O', async () => {

@@ -95,7 +95,7 @@ describe('Server', () => {
     assert.equal(await client.get('/a'), 'hello')
     assert.equal(await client.get('/b'), -101)
     const srvr = await fourLetterWord(port, 'srvr')
-    assert.match(srvr, /^Zookeeper version: 3\.9\.4-quorate-.*\n/)
+    assert.match(srvr, /^Zookeeper version: 3\.9\.7-quorate-.*\n/)
     assert.match(srvr, /\nConnections: 2\n.*\nZxid: 0x2\nMode: standalone\nNode count: 6\n$/s)
     assert.match(
       await fourLetterWord(port, 'cons'),

@@ -98,7 +98,7 @@ it('applies the properties in java.env and in KAFKA_OPTS', async () => {
   assert.equal(err, ErrorCode.SessionClosedRequireSaslAuth)
 })
 
-it('logs no password of a key store or trust store', async () => {
+it('logs no password of a key store or trust store (CVE-2026-24308)', async () => {
   await using server = await launch({
     lines: ['ssl.keyStore.password=walnut', 'ssl.trustStore.password=hazel'],
   })

@@ -64,7 +64,7 @@ describe('the DIGEST-MD5 server', () => {
     )
   })
 
-  it("accepts only the user's own name as the authorization id", () => {
+  it("accepts only the user's own name as the authorization id (CVE-2026-100252)", () => {
     assert.equal(respond(signed('chris', 'secret', 'chris')).isComplete, true)
     assert.throws(() => respond(signed('chris', 'secret', 'super')), /act as another user/)
   })

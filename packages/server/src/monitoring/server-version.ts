@@ -15,11 +15,12 @@ const builtAt = ownDate().toISOString()
 
 /**
  * Starts with the version of Apache ZooKeeper whose features the server has, because clients select features by the leading
- * numbers. Monitoring tools accept only letters, digits, dots and hyphens before the comma. The date is that of the build.
+ * numbers. Scanners derive advisories from it, so it is the first version with all fixes that SECURITY.md lists.
+ * Monitoring tools accept only letters, digits, dots and hyphens before the comma. The date is that of the build.
  */
 export function serverVersion(): string {
   const date = `${builtAt.slice(0, 10)} ${builtAt.slice(11, 16)} UTC`
-  return `3.9.4-quorate-${buildVersion.replace('+', '-')}, built on ${date}`
+  return `3.9.7-quorate-${buildVersion.replace('+', '-')}, built on ${date}`
 }
 
 /** In a bundle, and under some test runners, a module has no file name. The process's start time is used instead. */

@@ -161,7 +161,7 @@ describe('the audit log of a standalone server', limits, () => {
     ])
   })
 
-  it('keeps a path, a user name and an ACL inside their fields', async () => {
+  it('keeps a path, a user name and an ACL inside their fields (CVE-2026-84439)', async () => {
     const text = 'x\tresult=success\n\u2028\u001b[2J'
     const escaped = String.raw`x\tresult=success\n\u2028\u001b[2J`
     const found = await audited(async (client) => {

@@ -13,7 +13,7 @@ it('the version is that of the package', () => {
 })
 
 it('clients find three numbers at its start, and a date in the form of Apache', () => {
-  assert.match(serverVersion(), /^3\.9\.4-quorate-\S+, built on \d{4}-\d\d-\d\d \d\d:\d\d UTC$/)
+  assert.match(serverVersion(), /^3\.9\.7-quorate-\S+, built on \d{4}-\d\d-\d\d \d\d:\d\d UTC$/)
 })
 
 it('has the commit of the build, and a date even in a bundle that does not know its file', async () => {
@@ -42,6 +42,6 @@ it('has the commit of the build, and a date even in a bundle that does not know 
   assert.notEqual(module.exports.serverVersion, serverVersion)
   assert.match(
     module.exports.serverVersion(),
-    /^3\.9\.4-quorate-[\d.]+-0123456789ab, built on \d{4}-\d\d-\d\d \d\d:\d\d UTC$/,
+    /^3\.9\.7-quorate-[\d.]+-0123456789ab, built on \d{4}-\d\d-\d\d \d\d:\d\d UTC$/,
   )
 })

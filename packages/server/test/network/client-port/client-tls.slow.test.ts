@@ -206,7 +206,7 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     assert.match((await log.until('CLIENT_TLS_FAILED')).message, /does not name 127.0.0.1/)
   })
 
-  it('accepts the reverse name of a client only with ssl.allowReverseDnsLookup', async (t) => {
+  it('accepts the reverse name of a client only with ssl.allowReverseDnsLookup (CVE-2026-24281)', async (t) => {
     t.mock.method(dns, 'lookupService', async () => ({ hostname: 'app.test', service: '0' }))
     t.mock.method(dns, 'lookup', async () => [{ address: '127.0.0.1', family: 4 }])
     const named = { ...anonymous, ...(await ca.issue({ name: 'CN=app', hosts: ['app.test'] })) }

@@ -162,7 +162,12 @@ describe('a peer port with TLS', () => {
       { names: namesOf('none', { 'zk1.example': '127.0.1.1' }), members: ['zk1.example'] },
       /^admitted/,
     ],
-    ['refuses another host', issue('192.0.2.1'), {}, /for 192\.0\.2\.1, not for 127\.0\.0\.1/],
+    [
+      'refuses another host (CVE-2026-59969)',
+      issue('192.0.2.1'),
+      {},
+      /for 192\.0\.2\.1, not for 127\.0\.0\.1/,
+    ],
     [
       'admits another host without verification',
       named,
@@ -326,7 +331,12 @@ describe('a dial with TLS', () => {
   const cases: [string, Promise<IssuedCertificate> | IssuedCertificate, Setup, RegExp][] = [
     ['accepts a certificate for the address', loopback, {}, /^opened/],
     ['accepts a certificate for the reverse name', named, { names: ownName }, /^opened/],
-    ['refuses another host', named, {}, /is for zk1\.example, not for 127\.0\.0\.1/],
+    [
+      'refuses another host (CVE-2026-59969)',
+      named,
+      {},
+      /is for zk1\.example, not for 127\.0\.0\.1/,
+    ],
     [
       'accepts another host without verification',
       named,
