@@ -66,6 +66,15 @@ export class DevelopmentCa {
     return new DevelopmentCa(saved, '')
   }
 
+  /**
+   * Packs an issued certificate and its key for a browser, as an encrypted PKCS12 file.
+   * @param pem the key and the certificate
+   * @param name what the browser calls the certificate
+   */
+  static async toPkcs12(pem: string, name: string, password: string): Promise<Uint8Array> {
+    return await (await import('./key-stores/write-pkcs12.ts')).writePkcs12(pem, name, password)
+  }
+
   async issue(options: IssueOptions): Promise<IssuedCertificate> {
     const { cert, key } = await certify(options, 'leaf', this)
     return { cert: cert + this.#chain, key }

@@ -55,7 +55,7 @@ export function requireUser(request: FastifyRequest): Credentials {
   }
   if (credentials.certificateName === undefined && requiresCertificate(config)) {
     const message =
-      'This server admits only clients with a certificate. Present one over HTTPS, or log in as an administrator.'
+      'This server admits only clients with a certificate. Present one over HTTPS, or log in as an administrator. "quorate certificates --browser NAME" makes one for a browser.'
     throw new HttpError(401, 'AUTHENTICATION_REQUIRED', message)
   }
   return credentials

@@ -15,6 +15,15 @@ export function certificateNameOf(socket: Socket): string | undefined {
   return certificateNames.get(socket)
 }
 
+/** Only a browser is redirected. A probe or `curl -f` would take a redirect for a success. */
+function redirectOf(request: string): string | undefined {
+  const target = /^GET (\/[!-~]*) HTTP\/1\.[01]\r\n/.exec(request)?.[1]
+  const host = /\r\nhost: *([\w.:[\]-]+) *\r\n/i.exec(request)?.[1]
+  const isBrowser = /\r\naccept:[^\r]*text\/html/i.test(request)
+  if (target === undefined || host === undefined || !isBrowser) return undefined
+  return `HTTP/1.1 307 Temporary Redirect\r\nConnection: close\r\nContent-Length: 0\r\nLocation: https://${host}${target}\r\n\r\n`
+}
+
 export function acceptWithTls(
   tcp: Socket,
   https: HttpsAcceptor,
@@ -43,7 +52,7 @@ export function acceptWithTls(
   tcp.once('data', (bytes: Buffer) => {
     const isTls = bytes[0] === handshakeRecordType
     if (!isTls && !acceptsPlaintext) {
-      tcp.end(httpsOnlyResponse)
+      tcp.end(redirectOf(bytes.toString('latin1')) ?? httpsOnlyResponse)
       return
     }
     tcp.off('end', abandon).pause().unshift(bytes)

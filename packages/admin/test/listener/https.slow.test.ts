@@ -65,6 +65,19 @@ describe('HTTPS', { timeout: 60_000 }, () => {
     assert.match((await send(`${own.http}/livez`)).text, /only HTTPS/)
   })
 
+  it('with forceHttps redirects browsers, and no other program', async () => {
+    await using own = await start('ssl.quorum.', { 'admin.forceHttps': 'true' })
+    const headers = { accept: 'text/html,*/*' }
+    const redirect = await send(`${own.http}/v1/node?path=/a`, { headers })
+    assert.deepEqual(
+      [redirect.status, redirect.headers.location],
+      [307, `${own.https}/v1/node?path=/a`],
+    )
+    assert.equal(await statusOf(`${own.http}/readyz`), 400)
+    assert.equal(await statusOf(own.http, { headers, method: 'POST' }), 400)
+    assert.equal(await statusOf(own.http, { headers: { ...headers, host: 'a/b@c' } }), 400)
+  })
+
   it('with portUnification is no way around the certificate that clients need', async () => {
     await using own = await start('ssl.', { 'admin.portUnification': 'true' }, true)
     const path = '/commands/connections'

@@ -8,6 +8,7 @@ export interface CertificateArguments {
   /** The host names and addresses of each server. The first one names its files. */
   readonly servers: readonly (readonly string[])[]
   readonly clients: readonly string[]
+  readonly browsers: readonly string[]
   readonly directory: string
   /** A client certificate from a new CA is of no use to existing servers, so a new CA needs a host or `--out`. */
   readonly mayCreateAuthority: boolean
@@ -41,6 +42,12 @@ last one year.`,
       default: 'admin',
       help: 'issue a client certificate for CN=NAME; can be repeated, and needs no HOST',
     },
+    browser: {
+      value: 'NAME',
+      multiple: true,
+      read: checkedClient,
+      help: 'like --client, and also write client-NAME.p12 for a browser, and print its password',
+    },
     'install-dir': {
       value: 'DIR',
       read: checkedDirectory,
@@ -56,20 +63,31 @@ last one year.`,
   examples: [
     'zk1 zk2 zk3,10.0.0.3 --install-dir /etc/quorate/tls',
     '--client billing --out ~/quorate',
+    '--browser ann --out ~/quorate',
   ],
   exitCodes: { 0: 'success', 1: 'the files could not be written' },
   parse(
-    { out, client, 'install-dir': installDirectory = out, port },
+    { out, client, browser: browsers, 'install-dir': installDirectory = out, port },
     hosts,
     { given },
   ): CertificateArguments {
-    if (hosts.length === 0 && !given.has('client'))
+    const wantsClients = hosts.length > 0 || given.has('client')
+    if (!wantsClients && browsers.length === 0)
       throw new Error('No host was given. Name each server as the other servers reach it.')
     const servers = hosts.map((names) => names.split(',').map(checkedHost))
     const repeated = servers.find(([name], i) => servers.findIndex(([other]) => other === name) < i)
     if (repeated !== undefined) throw new Error(`The host ${repeated[0]} was given twice.`)
     const mayCreateAuthority = hosts.length > 0 || given.has('out')
-    return { servers, clients: client, directory: out, mayCreateAuthority, installDirectory, port }
+    const clients = [...new Set([...(wantsClients ? client : []), ...browsers])]
+    return {
+      servers,
+      clients,
+      browsers,
+      directory: out,
+      mayCreateAuthority,
+      installDirectory,
+      port,
+    }
   },
 })
 
@@ -81,9 +99,9 @@ function checkedHost(text: string): string {
   throw new Error(`Invalid host "${text}": expected a host name or an IP address, without a port.`)
 }
 
-function checkedClient(name: string): string {
+function checkedClient(name: string, option: string): string {
   if (/^\w[\w.@-]{0,63}$/.test(name)) return name
-  throw new Error(`Invalid --client "${name}": expected up to 64 letters, digits or "_.@-".`)
+  throw new Error(`Invalid ${option} "${name}": expected up to 64 letters, digits or "_.@-".`)
 }
 
 function checkedDirectory(path: string, option: string): string {

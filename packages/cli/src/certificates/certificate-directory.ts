@@ -5,8 +5,9 @@
  *     ca-key.pem        the CA's private key
  *     server-NAME.pem   a server's key store: private key and certificate
  *     client-NAME.pem   a client's key store
+ *     client-NAME.p12   the same for a browser, encrypted
  */
-import { X509Certificate } from 'node:crypto'
+import { randomBytes, X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join, resolve } from 'node:path'
@@ -60,14 +61,26 @@ export class CertificateDirectory {
     return this.#ensure(keyStoreName('client', name), { name, usage: ['client'] })
   }
 
+  /** Call it after {@link ensureClient}. Each call replaces the file. */
+  async writeForBrowser(
+    name: string,
+  ): Promise<{ readonly file: string; readonly password: string }> {
+    const store = keyStoreName('client', name)
+    const file = store.replace(/pem$/, 'p12')
+    const password = randomBytes(12).toString('hex')
+    const pem = readFileSync(join(this.path, store), 'utf8')
+    this.write(file, await DevelopmentCa.toPkcs12(pem, `Quorate ${name}`, password), 0o600)
+    return { file, password }
+  }
+
   /** Replaces a file atomically, so that a running server never reloads half of it. */
-  write(name: string, text: string, mode: number): void {
+  write(name: string, content: string | Uint8Array, mode: number): void {
     const file = join(this.path, name)
     const temporary = `${file}.tmp`
     try {
       mkdirSync(this.path, { recursive: true, mode: 0o700 })
       rmSync(temporary, { force: true })
-      writeFileSync(temporary, text, { mode, flag: 'wx', flush: true })
+      writeFileSync(temporary, content, { mode, flag: 'wx', flush: true })
       renameSync(temporary, file)
     } catch (cause) {
       throw new CertificateError(

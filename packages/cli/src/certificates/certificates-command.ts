@@ -41,6 +41,10 @@ async function writeFiles(options: CertificateArguments): Promise<void> {
     const outcome = await directory.ensureClient(name)
     say(`  ${outcome.padEnd(8)} ${keyStoreName('client', name)}  for x509:CN=${name}`)
   }
+  for (const name of options.browsers) {
+    const { file, password } = await directory.writeForBrowser(name)
+    say(`  written  ${file}  to import into a browser with the password ${password}`)
+  }
   // The settings come last, so that they stay as they are if a key store is refused.
   for (const name of options.servers.map(([host]) => host!)) {
     const file = keyStoreName('server', name)

@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { it } from 'node:test'
+import { createSecureContext } from 'node:tls'
 import { DevelopmentCa } from '@quorate/server'
 import { startEnsemble } from '@quorate/testkit'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
@@ -43,6 +44,20 @@ it('issues a client certificate only from an existing CA by default, and announc
   assert.ok(!existsSync(join(scratch, 'quorate-certificates')))
   assert.match((await run('--client', 'a', '--out', 'quorate-certificates')).output, /a new CA/)
   assert.match((await run('--client', 'billing')).output, /^.*\n +created +client-billing/)
+})
+
+it('writes a private key store for a browser that opens only with the printed password', async () => {
+  const out = join(scratch, 'browser')
+  const { stdout } = await runCommand(['certificates', '--browser', 'ann', '--out', out])
+  const [, passphrase] = /client-ann\.p12 .* password (\w+)/.exec(stdout)!
+  const file = join(out, 'client-ann.p12')
+  assert.equal(statSync(file).mode & 0o077, 0)
+  assert.ok(!existsSync(join(out, 'client-admin.pem')))
+  createSecureContext({ pfx: readFileSync(file), passphrase })
+  assert.throws(
+    () => createSecureContext({ pfx: readFileSync(file), passphrase: 'other' }),
+    /mac verify/,
+  )
 })
 
 it('keeps the CA and current certificates, and renews the others', async () => {

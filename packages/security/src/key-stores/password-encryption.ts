@@ -62,6 +62,15 @@ export async function verifyMac(macData: Asn1, content: Buffer, password: string
   }
 }
 
+/** The MAC of a file that is being written, with SHA-256. */
+export async function macOf(
+  content: Buffer,
+  derivation: Omit<Derivation, 'digest'>,
+): Promise<Buffer> {
+  const key = await deriveLegacyKey({ ...derivation, digest: 'sha256' }, Purpose.mac, 32)
+  return createHmac('sha256', key).update(content).digest()
+}
+
 /** @throws StoreError */
 export async function decrypt(algorithm: Asn1, data: Buffer, password: string): Promise<Buffer> {
   const { cipher, key, iv } =

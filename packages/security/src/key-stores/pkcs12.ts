@@ -4,12 +4,14 @@ import { Asn1 } from '@quorate/client/internal-tls'
 import { decrypt, verifyMac } from './password-encryption.ts'
 import { damagedStore, type StoreContents, type StoreRequest } from './store-contents.ts'
 
-const Id = {
+export const Id = {
   data: '1.2.840.113549.1.7.1',
   encryptedData: '1.2.840.113549.1.7.6',
   keyBag: '1.2.840.113549.1.12.10.1.1',
   encryptedKeyBag: '1.2.840.113549.1.12.10.1.2',
   certificateBag: '1.2.840.113549.1.12.10.1.3',
+  friendlyName: '1.2.840.113549.1.9.20',
+  x509Certificate: '1.2.840.113549.1.9.22.1',
   localKeyId: '1.2.840.113549.1.9.21',
   javaTrustedKeyUsage: '2.16.840.1.113894.746875.1.1',
 } as const
