@@ -15,6 +15,7 @@ const sourceMapComment = /^\/\/# sourceMappingURL=.*$/m
 
 /** No module imports the entry point of a thread or a process. */
 export const workerModules: readonly string[] = [
+  'packages/admin/dist/v1/subtree/subtree-worker.js',
   'packages/admin/dist/v1/undo/undo-worker.js',
   'packages/server/dist/features/backup/backup-worker.js',
   'packages/config/dist/reload/config-worker.js',

@@ -59,6 +59,7 @@ const { metafile } = await build({
     'scan-worker': join(rootDirectory, 'packages/server/src/storage/file-check/scan-worker.ts'),
     'search-worker': join(rootDirectory, 'packages/server/src/storage/undo/search-worker.ts'),
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),
+    'subtree-worker': join(rootDirectory, 'packages/admin/src/v1/subtree/subtree-worker.ts'),
     'trace-worker': join(rootDirectory, 'packages/server/src/features/tracing/trace-worker.ts'),
     'undo-worker': join(rootDirectory, 'packages/admin/src/v1/undo/undo-worker.ts'),
     'watchdog-process': join(source, 'shadow/watchdog-process.ts'),

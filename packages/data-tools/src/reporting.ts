@@ -24,6 +24,11 @@ export interface Progress {
   end(): void
 }
 
+/** For work that nobody watches. */
+export function noProgress(): Progress {
+  return { update() {}, clear() {}, end() {} }
+}
+
 export interface Reporter extends Messages {
   readonly startProgress: (label: string) => Progress
 }

@@ -6,6 +6,8 @@ import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { registerAccess } from './access/routes.ts'
 import { registerChanges } from './changes/routes.ts'
 import { registerEnsemble } from './ensemble/routes.ts'
+import { registerServers } from './ensemble/server-routes.ts'
+import { JobQueue } from './jobs/job-queue.ts'
 import { registerOpenApi } from './open-api.ts'
 import { registerBackups } from './maintenance/backup-routes.ts'
 import { registerReload } from './maintenance/reload-routes.ts'
@@ -14,6 +16,7 @@ import { registerSettings } from './maintenance/settings-routes.ts'
 import { registerPartitions } from './partitions/routes.ts'
 import { registerTree } from './tree/routes.ts'
 import { registerSessions } from './sessions/routes.ts'
+import { registerSubtrees } from './subtree/routes.ts'
 import { registerTraffic } from './traffic/routes.ts'
 import { registerUndo } from './undo/routes.ts'
 import { Users } from './users/users.ts'
@@ -27,14 +30,17 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
   registerOpenApi(app)
   registerIdentity(app, context)
   const users = new Users(context)
+  const jobs = new JobQueue()
   registerTree(app, context, users)
   // Fastify runs these hooks in reverse order, so the sessions end before the tree's caches are cleared.
   app.addHook('onClose', () => users.close())
   for (const register of [
     registerChanges,
     registerUndo,
+    registerSubtrees,
     registerPartitions,
     registerEnsemble,
+    registerServers,
     registerMaintenance,
     registerBackups,
     registerReload,
@@ -46,7 +52,7 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
     // Otherwise Fastify would finish setting up all routes in one iteration.
     await app.after()
     await nextIteration()
-    register(app, context, users)
+    register(app, context, users, jobs)
   }
 }
 

@@ -223,9 +223,14 @@ export class GrantChecks {
       signal: AbortSignal.timeout(90_000),
       ...this.callers[caller],
     })
-    const text = typeof body === 'object' ? JSON.stringify(body) : (body as string | undefined)
+    const isFile = body instanceof Buffer
+    const text =
+      typeof body === 'object' && !isFile
+        ? JSON.stringify(body)
+        : (body as string | Buffer | undefined)
+    const type = isFile ? 'application/octet-stream' : 'application/json'
     if (text !== undefined)
-      request.setHeader('content-type', 'application/json').setHeader('content-length', text.length)
+      request.setHeader('content-type', type).setHeader('content-length', text.length)
     const [response] = (await once(request.end(text), 'response')) as [IncomingMessage]
     return response.setEncoding('utf8')
   }

@@ -27,6 +27,12 @@ export const deleted = { path: `${root}/gone`, toTime: '' }
 const read: Rule = { kind: 'granted', query }
 const write: Rule = { kind: 'granted', query: scratch, isSilent: true }
 const partitions: Rule = { kind: 'granted', needsPartitions: true }
+const exported = JSON.stringify({
+  format: 'quorate-export',
+  version: 3,
+  root: '/a',
+  nodes: [{ path: '/a', data: '' }],
+})
 const acl = [{ scheme: 'world', id: 'anyone', permissions: ['read'] }]
 
 function each(kind: Rule['kind'], prefix: string, names: string): Record<string, Rule> {
@@ -49,6 +55,13 @@ export const rulesByRoute: Readonly<Record<string, Rule>> = {
   'GET /v1/history': read,
   'GET /v1/search': { ...read, query: { ...query, text: secret } },
   'GET /v1/changes': { ...read, query: { ...query, initial: 'true' } },
+  'GET /v1/export': read,
+  'POST /v1/import': {
+    ...read,
+    query: { ...scratch, preview: 'true' },
+    body: Buffer.from(exported),
+    isSilent: true,
+  },
   'GET /v1/acl': { ...read, isSilent: true },
   'POST /v1/watch': { kind: 'granted', body: { paths: [root] }, isSilent: true },
   'POST /v1/node': { ...write, body: {} },
@@ -63,7 +76,7 @@ export const rulesByRoute: Readonly<Record<string, Rule>> = {
   ...each(
     'open',
     'GET /v1/',
-    'openapi.json ensemble series autopilot drain backups sessions settings',
+    'openapi.json ensemble series autopilot drain backups backups/list servers sessions settings',
   ),
   ...each('administrator', 'GET /v1/', 'access access/report'),
   ...each('administrator', 'POST /v1/', 'leader/transfer drain backups reload access/users'),

@@ -36,3 +36,9 @@ export function durationOr(readNumber: Read, range: Range = {}, unitMs = 1): Rea
   return (text, flag) =>
     Number.isNaN(Number(text)) ? duration(range)(text, flag) / unitMs : readNumber(text, flag)
 }
+
+/** The value of `--timeout` for a message. A short one was probably meant as seconds. */
+export function timeoutText(timeoutMs: number): string {
+  if (timeoutMs < 1_000) return `${timeoutMs} ms (--timeout; for seconds, write ${timeoutMs}s)`
+  return `${timeoutMs / 1_000} s (--timeout)`
+}

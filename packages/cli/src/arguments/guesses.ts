@@ -7,7 +7,7 @@ type Guess = readonly [typed: string, commandLine: string, inShell?: string]
 const shellOnly =
   'addWatch config delquota getAcl getAllChildrenNumber getEphemerals listquota reconfig setAcl setquota sync whoami'
 const commandLineOnly =
-  'accept-loss backup bench certificates completion convert debug drain du elect ensemble export grants import leave limits lock log partitions recover reload restore server shadow simulate snapshot status test-servers top transfer-leader undo users'
+  'accept-loss backup bench certificates completion convert debug drain du elect ensemble export grants import leave limits lock locks log partitions recover reload restore server sessions shadow simulate snapshot status test-servers top transfer-leader undo users'
 
 /** `|` separates alternatives. The longest match wins. Each command also stands for itself where it does not exist. */
 // prettier-ignore
@@ -23,7 +23,9 @@ export const guesses: readonly Guess[] = [
   ['exists', 'quorate stat PATH', 'stat PATH'],
   ['watch', 'quorate watch PATH', 'addWatch PATH'],
   ['txn', 'quorate set --if-version N PATH VALUE', 'set -v N PATH VALUE'],
-  ['lease|session', 'quorate lock PATH|quorate create --ttl DURATION PATH', 'create -e PATH'],
+  ['lease', 'quorate lock PATH|quorate create --ttl DURATION PATH', 'create -e PATH'],
+  ['session|cons|clients|connections|lease list', 'quorate sessions'],
+  ['unlock|release', 'quorate locks|quorate delete NODE'],
   ['kv export|cp|make-mirror', 'quorate export PATH'],
   ['kv import', 'quorate import FILE'],
   ['acl', 'quorate shell getAcl PATH|quorate grants list', 'getAcl PATH'],

@@ -26,16 +26,6 @@ export type DataToolErrorCode =
   | 'ADMIN_PORT_UNKNOWN'
   /** The admin server refused the snapshot. */
   | 'SNAPSHOT_DENIED'
-  /** A node is missing, or it or its ACL cannot be read with the given credentials. */
-  | 'EXPORT_UNREADABLE'
-  /** The subtree has too many nodes. Export it in parts, or take a backup. */
-  | 'EXPORT_TOO_LARGE'
-  /** The file is not a valid export. Nothing was written. */
-  | 'IMPORT_FILE_INVALID'
-  /** A node exists already. Choose another path with `--to`, or use `--existing`. */
-  | 'IMPORT_NODE_EXISTS'
-  /** A write or the connection failed, and imported nodes remain. Repeat with `--existing overwrite` or `--existing skip`. */
-  | 'IMPORT_INCOMPLETE'
   /** `quorate.partitions` is not set. */
   | 'PARTITION_NOT_ENABLED'
   /** `quorate partitions list` needs READ on the ancestors of the units, and `move` needs ADMIN on them. */

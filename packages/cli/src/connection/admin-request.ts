@@ -5,6 +5,7 @@ import { TLSSocket } from 'node:tls'
 import { sniName, verifyServerAgain } from '@quorate/client/internal-tls'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { parseJson } from '@quorate/protocol/internal'
+import { timeoutText } from '../arguments/duration.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { currentDigest } from './login.ts'
 import type { ConnectionSecurity } from './security-options.ts'
@@ -105,7 +106,7 @@ export function send(
       socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', sent)
     })
     request.on('timeout', () =>
-      (response ?? request).destroy(new Error(`no reply for ${timeoutMs} ms (--timeout)`)),
+      (response ?? request).destroy(new Error(`no reply for ${timeoutText(timeoutMs)}`)),
     )
     request.on('error', reject).end(body && JSON.stringify(body))
   })

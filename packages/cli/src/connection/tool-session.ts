@@ -1,7 +1,7 @@
 /** The client session of a command. */
 import { type Acl, parseConnectString, ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import { durationOr } from '../arguments/duration.ts'
+import { durationOr, timeoutText } from '../arguments/duration.ts'
 import type { Given, TextOption, Values } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
@@ -70,11 +70,6 @@ export function sessionArgumentsOf(
   return { servers, chroot, timeoutMs, flags, ...(defaultAcl && { defaultAcl }) }
 }
 
-/** Whether the server keeps this node for itself. */
-export function isSystemPath({ chroot }: SessionArguments, path: string): boolean {
-  return /^\/zookeeper(\/|$)/.test(chroot + path)
-}
-
 /**
  * Opens a session for `work`, and closes it afterwards. An error that a NoAuth has caused gets a sentence about the login.
  * @throws DataToolError SERVER_UNREACHABLE or LOGIN_FAILED; ConnectionOptionError
@@ -91,7 +86,7 @@ export async function withSession<Result>(
   const acl = defaultAcl && { defaultAcl }
   const zk = new ZooKeeper(servers, { ...security, ...limits, ...acl, ...options, codec: 'bytes' })
   try {
-    await openSession(zk, servers, credentials, warn)
+    await openSession(zk, { servers, timeoutMs }, credentials, warn)
     return await work(zk, credentials)
   } catch (error) {
     if (error instanceof Error && causeWithCode(error, 'NoAuth'))
@@ -102,13 +97,16 @@ export async function withSession<Result>(
   }
 }
 
+type Target = Pick<SessionArguments, 'servers' | 'timeoutMs'>
+
 /** Waits for servers that are down, but not for those that all refuse the TLS settings. */
 async function openSession(
   zk: Client,
-  servers: string,
+  target: Target,
   credentials: ConnectionSecurity,
   warn: Messages['warn'],
 ): Promise<void> {
+  const { servers } = target
   const { digest, tls } = credentials
   let isWaiting = true
   let refusal: string | undefined
@@ -133,7 +131,7 @@ async function openSession(
   } catch (cause) {
     isWaiting = false
     if (refusal !== undefined) throw unreachable(servers, refusal, cause)
-    throw await sessionFailure(zk, servers, credentials, cause)
+    throw await sessionFailure(zk, target, credentials, cause)
   }
 }
 
@@ -144,7 +142,7 @@ function unreachable(servers: string, reason: string, cause: unknown): DataToolE
 
 async function sessionFailure(
   zk: Client,
-  servers: string,
+  { servers, timeoutMs }: Target,
   { digest, sasl, tls }: ConnectionSecurity,
   cause: unknown,
 ): Promise<DataToolError> {
@@ -163,7 +161,7 @@ async function sessionFailure(
   // The client's sentence is about a call that the user did not make.
   const reason = reasonOf(cause).replace(
     /^OperationTimeout: [^.]*/,
-    'no server answered within --timeout. Check the address and the port',
+    `no server answered within ${timeoutText(timeoutMs)}. Check the address and the port`,
   )
   return unreachable(servers, finding ?? `${reason}.`, cause)
 }

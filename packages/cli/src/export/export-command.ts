@@ -1,10 +1,10 @@
 /** `quorate export`: writes a subtree as JSON. */
-import { counted } from '@quorate/data-tools/reporting'
+import { counted, noProgress } from '@quorate/data-tools/reporting'
+import { exportSubtree } from '@quorate/data-tools/subtree'
+import { checkedPath } from '@quorate/protocol/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import {
-  type Client,
-  isSystemPath,
   type SessionArguments,
   sessionArgumentsOf,
   sessionOptions,
@@ -12,10 +12,7 @@ import {
 } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
-import { DataToolError } from '../backup/data-tool-error.ts'
 import { PrivateFile } from '../backup/private-file.ts'
-import { checkedPath, headLine, nodeCountMax, nodeToJson } from './export-format.ts'
-import { SubtreeReader } from './subtree-reader.ts'
 import { startProgress } from '../terminal/progress.ts'
 
 interface ExportArguments extends SessionArguments {
@@ -65,7 +62,9 @@ async function work(
     file === undefined ? output.line(line) : file.write(`${line}\n`)
   try {
     await withSession(options, messages, async (zk) => {
-      const count = await writeSubtree(zk, options, messages, write)
+      const showsProgress = options.file !== undefined || !process.stdout.isTTY
+      const reporter = { ...messages, startProgress: showsProgress ? startProgress : noProgress }
+      const count = await exportSubtree(zk, options, reporter, write)
       if (options.file === undefined) return output.flush()
       file?.publish(options.file)
       messages.say(`Exported ${counted(count, 'node')} to ${options.file}.`)
@@ -73,55 +72,4 @@ async function work(
   } finally {
     file?.close()
   }
-}
-
-async function writeSubtree(
-  zk: Client,
-  options: ExportArguments,
-  { warn }: Messages,
-  write: (line: string) => void,
-): Promise<number> {
-  const { root, readsAcls, skipsUnreadable } = options
-  const progress =
-    options.file === undefined && process.stdout.isTTY ? undefined : startProgress('Exporting')
-  const reader = new SubtreeReader(zk, {
-    readsAcls,
-    isExcluded: (path) => isSystemPath(options, path) && !isSystemPath(options, root),
-    unreadable: (path, reason, cause) => {
-      if (!skipsUnreadable)
-        throw new DataToolError(
-          'EXPORT_UNREADABLE',
-          `Cannot export ${path}: ${reason}. To leave out such subtrees, pass --skip-unreadable.`,
-          cause,
-        )
-      progress?.clear()
-      warn(`Left out ${path} and its descendants: ${reason}.`)
-    },
-  })
-  let count = 0
-  // A line is written when it is known whether a comma follows it.
-  let line = headLine(root)
-  try {
-    for await (const node of reader.nodes(root)) {
-      write(count === 0 ? line : `${line},`)
-      line = nodeToJson(node)
-      if (++count > nodeCountMax)
-        throw new DataToolError(
-          'EXPORT_TOO_LARGE',
-          `${root} has more than ${nodeCountMax} nodes. Export it in parts, or use "quorate backup".`,
-        )
-      progress?.update({ done: count, unit: 'nodes' })
-    }
-  } finally {
-    progress?.end()
-  }
-  write(line)
-  write(']}')
-  if (reader.ephemeralCount > 0)
-    warn(`Left out ${counted(reader.ephemeralCount, 'ephemeral node')}.`)
-  if (!reader.knowsTypes)
-    warn(
-      'This server does not report node types, so any container and TTL nodes are exported as persistent nodes.',
-    )
-  return count
 }

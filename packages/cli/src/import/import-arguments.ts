@@ -1,4 +1,6 @@
 /** The arguments of `quorate import`. */
+import { type Existing, existingChoices } from '@quorate/data-tools/subtree'
+import { checkedPath } from '@quorate/protocol/internal'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { checkInputName } from '../backup/piped-input.ts'
 import { aclOption } from '../connection/acl-option.ts'
@@ -7,8 +9,6 @@ import {
   sessionArgumentsOf,
   sessionOptions,
 } from '../connection/tool-session.ts'
-import { checkedPath } from '../export/export-format.ts'
-import { type Existing, existingChoices } from './subtree-writer.ts'
 import { writeLimitOptions, type WriteLimits, writeLimitsOf } from './write-limits.ts'
 
 export interface ImportArguments extends SessionArguments, WriteLimits {

@@ -1,6 +1,7 @@
 /** `quorate partitions move`. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { UnitPlace } from '@quorate/partition'
+import { checkedPath } from '@quorate/protocol/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
@@ -15,7 +16,6 @@ import {
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
-import { checkedPath } from '../export/export-format.ts'
 import { ask, groupNumber } from './ask.ts'
 
 const pollMs = 50

@@ -1,6 +1,8 @@
 /** What the commands for scripts share: their arguments, their session and the wording of the client's errors. */
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
+import { checkedPath } from '@quorate/protocol/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
+import { timeoutText } from '../arguments/duration.ts'
 import type { Syntax } from '../arguments/syntax.ts'
 import {
   type Client,
@@ -9,7 +11,6 @@ import {
   sessionOptions,
   withSession,
 } from '../connection/tool-session.ts'
-import { checkedPath } from '../export/export-format.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
 import { exitCodeOf, ScriptError } from './script-error.ts'
@@ -54,7 +55,7 @@ export function inSession<R>(
 ): Promise<R> {
   const reworded: typeof work = (zk, credentials) =>
     work(zk, credentials).catch((error: unknown) => {
-      throw error instanceof ZooKeeperError ? inOwnWords(error) : error
+      throw error instanceof ZooKeeperError ? inOwnWords(error, options.timeoutMs) : error
     })
   return withSession(options, messages, reworded, clientOptions)
 }
@@ -78,10 +79,11 @@ const sentences: Partial<Record<ZooKeeperErrorCode, (path: string, cause: unknow
     `The server refused the ACL for ${path}. Check each scheme and ID. The scheme "auth" needs a login.`,
 }
 
-function inOwnWords(cause: ZooKeeperError): ScriptError {
+function inOwnWords(cause: ZooKeeperError, timeoutMs: number): ScriptError {
   const { code, path = 'the node', applied, message } = cause
   const own = sentences[code]?.(path, cause.cause)
   const doubt = applied === 'unknown' ? ' A part of the change was applied.' : ''
   const text = own === undefined ? message.slice(`${code}: `.length) : own + doubt
-  return new ScriptError(code, text, { cause })
+  const limit = code === 'OperationTimeout' ? ` The limit is ${timeoutText(timeoutMs)}.` : ''
+  return new ScriptError(code, text + limit, { cause })
 }

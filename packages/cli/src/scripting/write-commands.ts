@@ -126,7 +126,7 @@ standard input. With --json, it prints the new Stat.`,
     const { path, version, mayCreate, defaultAcl: acl } = options
     const value = await readValue(options.source, messages)
     const stat = await inSession(options, messages, async (zk) => {
-      if (!mayCreate) return written(zk.set(path, value, { version }), value)
+      if (!mayCreate) return written(zk.set(path, value, { version }), value).catch(adviseCreate)
       if (acl !== undefined && !isPublic(acl) && isPublic(await aclAt(zk, path)))
         messages.warn(
           `${path} exists and keeps its ACL, so anyone can read the value. Change the ACL with setAcl in "quorate shell".`,
@@ -219,4 +219,11 @@ function isPublic(acl: readonly Acl[]): boolean {
 /** Empty if the node is missing or unreadable. */
 async function aclAt(zk: Client, path: string): Promise<readonly Acl[]> {
   return (await unless(zk.getAcl(path), 'NoNode', 'NoAuth'))?.acl ?? []
+}
+
+function adviseCreate(cause: ZooKeeperError): never {
+  if (cause.code !== 'NoNode') throw cause
+  throw new ScriptError('NoNode', `${cause.path} does not exist. To create it, pass --create.`, {
+    cause,
+  })
 }

@@ -1,14 +1,7 @@
 /** ACLs as zkCli writes them: `scheme:id:cdrwa`, separated by commas. */
-import { type Acl, Perms } from '@quorate/client'
+import type { Acl } from '@quorate/client'
+import { permLetters, permsText } from '@quorate/client/internal'
 import { CommandError } from './command-error.ts'
-
-const letters: readonly (readonly [string, number])[] = [
-  ['c', Perms.create],
-  ['d', Perms.delete],
-  ['r', Perms.read],
-  ['w', Perms.write],
-  ['a', Perms.admin],
-]
 
 /**
  * Ignores empty entries and white space among the permissions, which scripts leave when they build a list.
@@ -51,13 +44,6 @@ export function aclLines(acl: readonly Acl[]): readonly string[] {
   return acl.flatMap(({ perms, id }) => [`'${id.scheme},'${id.id}`, `: ${permsText(perms)}`])
 }
 
-export function permsText(perms: number): string {
-  return letters
-    .filter(([, bit]) => (perms & bit) !== 0)
-    .map(([letter]) => letter)
-    .join('')
-}
-
 function entriesOf(text: string): readonly string[] {
   const entries: string[] = []
   for (const piece of text.split(','))
@@ -88,7 +74,7 @@ function attributeOf(text: string): string | undefined {
 function parsePerms(text: string): number {
   let perms = 0
   for (const letter of text.replaceAll(/\s/g, '')) {
-    const bit = letters.find(([known]) => known === letter)?.[1]
+    const bit = permLetters.find(([known]) => known === letter)?.[1]
     if (bit === undefined) throw new CommandError(`Unknown perm type: ${letter}`)
     perms |= bit
   }

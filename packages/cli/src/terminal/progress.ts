@@ -3,7 +3,7 @@
  * blocks the event loop. Nothing is written unless standard error is a terminal.
  */
 import { stripVTControlCharacters } from 'node:util'
-import type { Progress, ProgressState } from '@quorate/data-tools/reporting'
+import { noProgress, type Progress, type ProgressState } from '@quorate/data-tools/reporting'
 
 export interface ProgressTerminal {
   readonly isTTY?: boolean | undefined
@@ -21,13 +21,11 @@ const firstDrawAfterMs = 250
 const redrawAfterMs = 100
 const eraseLine = '\r\u001B[K'
 
-const silent: Progress = { update() {}, clear() {}, end() {} }
-
 /** @param label what is being done, such as `Verifying snapshot.1f`; control characters are removed */
 export function startProgress(label: string, options: ProgressOptions = {}): Progress {
   const { terminal = process.stderr, nowMs = () => performance.now() } = options
-  if (terminal.isTTY !== true) return silent
-  if (terminal === process.stderr && process.env['TERM'] === 'dumb') return silent
+  if (terminal.isTTY !== true) return noProgress()
+  if (terminal === process.stderr && process.env['TERM'] === 'dumb') return noProgress()
   const title = stripVTControlCharacters(label).replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?')
   const startedMs = nowMs()
   let nextDrawMs = startedMs + firstDrawAfterMs

@@ -1,16 +1,16 @@
 /** The arguments of `quorate undo`. */
 import { existsSync, statSync } from 'node:fs'
 import type { UndoTarget } from '@quorate/data-tools/undo'
+import { isSystemPath } from '@quorate/data-tools/subtree'
+import { checkedPath } from '@quorate/protocol/internal'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
 import { UsageError } from '../arguments/usage-error.ts'
 import {
-  isSystemPath,
   type SessionArguments,
   sessionArgumentsOf,
   sessionOptions,
 } from '../connection/tool-session.ts'
-import { checkedPath } from '../export/export-format.ts'
 import { writeLimitOptions, type WriteLimits, writeLimitsOf } from '../import/write-limits.ts'
 import { readZxid } from '../log/log-arguments.ts'
 import { givenWords } from './undo-words.ts'

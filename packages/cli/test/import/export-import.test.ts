@@ -8,7 +8,7 @@ import { creatorAcl, openAcl, Perms, ZooKeeper } from '@quorate/client'
 import { startServer } from '@quorate/testkit'
 import { run as exportCommand } from '../../src/export/export-command.ts'
 import { run as importCommand } from '../../src/import/import-command.ts'
-import { JsonSplitter } from '../../src/import/json-splitter.ts'
+import { JsonSplitter } from '../../../data-tools/src/subtree/json-splitter.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { fixture, runTool, type ToolRun } from '../tool-run.ts'
 

@@ -51,6 +51,11 @@ describe('the commands for scripts', { timeout: 60_000 }, () => {
     assert.equal(await printed('create /units', ''), '/units\n')
   })
 
+  it('suggest --create when set finds no node', async () => {
+    const { notices } = await run('set /missing x')
+    assert.match(notices.join(), /\/missing does not exist\. To create it, pass --create\..*NoNode/)
+  })
+
   it('store the text of --value literally', async () => {
     await printed('create /literal --value -')
     assert.equal(await zk.get('/literal'), '-')
@@ -128,7 +133,10 @@ describe('the commands for scripts', { timeout: 60_000 }, () => {
     context.after(() => refusing.close())
     const { code, notices } = await run(`set /a x --timeout 20 --server ${refusing.address}`)
     assert.equal(code, 120)
-    assert.match(notices.join(), /no server answered within --timeout/)
+    assert.match(
+      notices.join(),
+      /no server answered within 20 ms \(--timeout; for seconds, write 20s\)/,
+    )
     const loss = new ZooKeeperError('ConnectionLoss', { path: '/a', applied: 'unknown' })
     context.mock.method(ZooKeeper.prototype, 'set', () => Promise.reject(loss))
     assert.equal((await run('set /a x')).code, 121)

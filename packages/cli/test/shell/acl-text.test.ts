@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import * as fc from 'fast-check'
-import { aclLines, parseAcl, parseAclWords, permsText } from '../../src/shell/acl-text.ts'
+import { permsText } from '@quorate/client/internal'
+import { aclLines, parseAcl, parseAclWords } from '../../src/shell/acl-text.ts'
 
 const ids = [
   ['world', 'anyone'],

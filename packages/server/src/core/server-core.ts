@@ -1,5 +1,5 @@
 /** Builds the parts that every server needs, and connects them to each other. `Server` starts and stops them. */
-import type { ServerConfig } from '@quorate/config'
+import type { EffectiveSetting, ServerConfig } from '@quorate/config'
 import { assignLive, type LiveConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { ReplicaOptions, ServerReplica, ServerReplicaParts } from '@quorate/replica'
@@ -124,6 +124,11 @@ export class ServerCore {
   /** Undefined unless the server is partitioned. */
   get partitions(): PartitionHost | undefined {
     return this.#partitions
+  }
+
+  /** The settings in effect, with secrets hidden. Undefined on an embedded server. */
+  get settings(): readonly EffectiveSetting[] | undefined {
+    return this.#options.reloader?.state.settings
   }
 
   /** The address that the client port is bound to. */

@@ -12,6 +12,7 @@ import type { Logger } from 'pino'
 import { withReserve } from '../network/descriptor-reserve.ts'
 import { LogOutput } from './log-output.ts'
 import { journalPriority, logText } from './log-text.ts'
+import { type RecentWarning, RecentWarnings } from './recent-warnings.ts'
 
 export type { LogLevel, LogLine, LogSink }
 
@@ -34,6 +35,7 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
   #level: string
   readonly #style: LogStyle
   readonly #isTerminal = isatty(1)
+  readonly #warnings = new RecentWarnings()
   #logger: Logger | undefined
   #kept: (LogLine & { readonly time: number })[] = []
 
@@ -41,6 +43,11 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
   constructor(level: string, style: LogStyle = {}) {
     this.#style = style
     this.#level = level
+  }
+
+  /** The latest line of each code of a warning or an error, newest first. It is for Quorate's own use. */
+  get recentWarnings(): readonly RecentWarning[] {
+    return this.#warnings.list()
   }
 
   /** Applies to the lines that are written from now on. */
@@ -52,6 +59,7 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
 
   write(line: LogLine<Code>): void {
     const time = Date.now()
+    if (urgentLevels.has(line.level)) this.#warnings.add(line, time)
     // Write warnings at once, so that one about logins or certificates appears before the first client fails.
     if (this.#isTerminal || urgentLevels.has(line.level)) this.open()
     if (this.#logger !== undefined) return emit(this.#logger, line, time)

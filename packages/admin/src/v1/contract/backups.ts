@@ -32,3 +32,19 @@ export const backupsSchema = z.object({
   problem: z.string().nullable().describe('Why the last attempt failed.'),
 })
 export type Backups = z.infer<typeof backupsSchema>
+
+export const backupListSchema = z.object({
+  backups: z
+    .array(
+      z.object({
+        path: z.string().describe("The backup's folder on the server that takes the backups."),
+        fromMs: z.number().describe('The earliest time that it can restore.'),
+        untilMs: z
+          .number()
+          .describe('The latest such time. It is earlier until logs are archived.'),
+        bytes: z.number().describe('The size of its snapshot.'),
+      }),
+    )
+    .describe('Those of the current history, oldest first.'),
+})
+export type BackupList = z.infer<typeof backupListSchema>

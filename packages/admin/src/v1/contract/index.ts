@@ -222,7 +222,14 @@ export {
   treeUsageQuerySchema,
   treeUsageSchema,
 } from './tree-usage.ts'
-export { type Undo, type UndoQuery, undoQuerySchema, undoSchema, undoTargetSchema } from './undo.ts'
+export {
+  type NodeList,
+  type Undo,
+  type UndoQuery,
+  undoQuerySchema,
+  undoSchema,
+  undoTargetSchema,
+} from './undo.ts'
 export {
   endEventSchema,
   type NodeChange,
@@ -233,3 +240,19 @@ export {
   type WatchEvent,
   watchEventSchema,
 } from './watch.ts'
+export { type BackupList, backupListSchema } from './backups.ts'
+export {
+  type ServerDifference,
+  type ServerEntry,
+  type ServerProfile,
+  type Servers,
+  serversSchema,
+} from './servers.ts'
+export {
+  type ExportQuery,
+  exportQuerySchema,
+  type Import,
+  type ImportQuery,
+  importQuerySchema,
+  importSchema,
+} from './subtree.ts'

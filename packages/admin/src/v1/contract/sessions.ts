@@ -46,6 +46,10 @@ export const sessionSchema = z.object({
     .string()
     .optional()
     .describe('The stored user of that connection, as `user:NAME`. Only an administrator sees it.'),
+  isConsole: z
+    .boolean()
+    .optional()
+    .describe('True if an admin server has opened it for a user of the console or the HTTP API.'),
   lastContactAt: z.number().nullable(),
   ephemeralCount: z.number().nullable().describe('For an ended session, the nodes deleted.'),
   watchCount: z.number().nullable().describe('Known while the session is connected.'),
@@ -55,6 +59,14 @@ export type Session = z.infer<typeof sessionSchema>
 
 export const sessionsQuerySchema = z.object({
   state: z.enum(['live', 'expired', 'ended']).default('live').describe('`ended` includes expired.'),
+  search: z
+    .string()
+    .min(1)
+    .max(1_024)
+    .optional()
+    .describe(
+      'A part of the ID, address or user, or a path at or below which a live session has an ephemeral node.',
+    ),
   limit: z.coerce.number().int().min(1).max(1_000).default(100),
   after: z
     .string()
@@ -74,6 +86,10 @@ export const sessionPageSchema = z.object({
   total: z.number(),
   sessions: z.array(sessionSchema),
   next: z.string().nullable(),
+  isPartial: z
+    .boolean()
+    .optional()
+    .describe('True if a search could not cover all sessions or nodes.'),
   unaskedServerIds,
 })
 export type SessionPage = z.infer<typeof sessionPageSchema>

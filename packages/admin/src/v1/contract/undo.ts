@@ -14,10 +14,12 @@ export const undoQuerySchema = z.object({
 })
 export type UndoQuery = z.infer<typeof undoQuerySchema>
 
-const nodesSchema = z.object({
+export const nodesSchema = z.object({
   count: z.number(),
   first: z.array(z.object({ path: z.string(), note: z.string().optional() })),
 })
+export type NodeList = z.infer<typeof nodesSchema>
+
 const clientSchema = z.object({
   session: z.string(),
   address: z.string().optional(),

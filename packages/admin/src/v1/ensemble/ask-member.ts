@@ -5,6 +5,7 @@ import { z } from 'zod'
 import { accessRefusalSchema, affectedClientSchema } from '../contract/access.ts'
 import { memberRoleSchema } from '../contract/ensemble.ts'
 import { seriesSampleSchema } from '../contract/series.ts'
+import { serverProfileSchema } from '../contract/servers.ts'
 import { limitSubjectSchema } from '../contract/traffic.ts'
 
 /** No member sends a longer list. The work of merging lists grows faster than their length. */
@@ -24,6 +25,7 @@ const sessionSchema = z.object({
   user: z.string().optional(),
   timeoutMs: z.number(),
   isLocal: z.boolean(),
+  isConsole: z.boolean().optional(),
   silentMs: z.number(),
   watchCount: z.number(),
 })
@@ -87,6 +89,7 @@ const surveySchema = z.object({
 const schemas = {
   'access-survey': surveySchema,
   'can-enforce': z.object({}),
+  profile: serverProfileSchema,
   srvr: z.object({
     text: z.string(),
     risks: listOf(z.string()).optional(),

@@ -2,15 +2,23 @@
 import { formatZxid } from '@quorate/protocol'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
-import { type Backups, backupsSchema } from '../contract/backups.ts'
+import {
+  type BackupList,
+  backupListSchema,
+  type Backups,
+  backupsSchema,
+} from '../contract/backups.ts'
 import { logRequest } from './routes.ts'
 
-/** The errors of `POST /v1/backups`. */
+/** The errors of `POST /v1/backups` and `GET /v1/backups/list`. */
 export type BackupRequestErrorCode =
   /** 409: the server has no `quorate.backup.dir`. */
   | 'BACKUP_NOT_CONFIGURED'
-  /** 503: the backup could not be taken. */
+  /** 503: the backup could not be taken, or the backups could not be listed. */
   | 'BACKUP_FAILED'
+
+/** Requests to a bucket cost money, and any user can ask for the list. */
+const listKeptMs = 3_000
 
 const response = { 200: backupsSchema }
 
@@ -20,6 +28,18 @@ export function registerBackups(app: AdminApp, context: AdminContext): void {
     { schema: { summary: 'The backup schedule and the last good backup', response } },
     () => backupsView(context),
   )
+
+  let list: Promise<BackupList> | undefined
+  const listSchema = {
+    summary: 'The times that can be restored',
+    response: { 200: backupListSchema },
+  }
+  app.get('/v1/backups/list', { schema: listSchema }, () => {
+    list ??= readList(context).finally(() =>
+      setTimeout(() => (list = undefined), listKeptMs).unref(),
+    )
+    return list
+  })
 
   app.post(
     '/v1/backups',
@@ -42,6 +62,17 @@ export function registerBackups(app: AdminApp, context: AdminContext): void {
       return backupsView(context)
     },
   )
+}
+
+async function readList(context: AdminContext): Promise<BackupList> {
+  const { backups } = context.requireOperations()
+  try {
+    return backupListSchema.parse({ backups: (await backups?.list?.()) ?? [] })
+  } catch (error) {
+    const reason = (error as Error).message.replace(/\.$/, '')
+    const message = `Cannot list the backups. ${reason}. Use "quorate backup --list DIRECTORY".`
+    throw new HttpError(503, 'BACKUP_FAILED', message)
+  }
 }
 
 function backupsView(context: AdminContext): Backups {

@@ -1,6 +1,5 @@
 /** `/v1/sessions` and `/v1/sessions/{id}`. */
 import { formatSessionId, type SessionId } from '@quorate/protocol'
-import type { ServerDiagnosis, ServerOperations } from '@quorate/server'
 import type { FastifyRequest } from 'fastify'
 import { mayUseWord, requireUser } from '../../access/access.ts'
 import { isGranted } from '../../access/grants.ts'
@@ -10,7 +9,6 @@ import {
   type Session,
   type SessionDetail,
   sessionDetailSchema,
-  type SessionPage,
   sessionPageSchema,
   sessionParamsSchema,
   sessionsQuerySchema,
@@ -26,13 +24,14 @@ import {
   withPartitionedCounts,
 } from './partitioned-session.ts'
 import { connectionsAfter } from './session-connections.ts'
+import { endedPage, livePage, searchedPage } from './session-pages.ts'
 import { bounded, sessionPaths } from './session-paths.ts'
-import { endedSessionView, liveSessionIds, liveSessionView } from './session-view.ts'
-
-type Page = Omit<SessionPage, 'serverId'>
+import { sessionFilter } from './session-search.ts'
+import { endedSessionView, liveSessionView } from './session-view.ts'
 
 export function registerSessions(app: AdminApp, context: AdminContext, users: Users): void {
   registerEnd(app, context)
+  const filterOf = sessionFilter(users)
   app.get(
     '/v1/sessions',
     {
@@ -43,13 +42,14 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
       },
     },
     async (request) => {
-      const { state, limit, after } = request.query
+      const { state, search, limit, after } = request.query
       const operations = context.requireOperations()
       const { diagnosis, partitions } = operations
-      const page =
-        state === 'live'
-          ? await livePage(operations, limit, after)
-          : endedPage(diagnosis, state, limit, after)
+      const filter = search === undefined ? undefined : await filterOf(request, search)
+      let page
+      if (state !== 'live') page = endedPage(diagnosis, state, { limit, after }, filter)
+      else if (filter === undefined) page = await livePage(operations, limit, after)
+      else page = await searchedPage(operations, { limit, after }, filter)
       const sessions = page.sessions.map((it) =>
         redacted(request, partitions ? withPartitionedCounts(it, partitions) : it),
       )
@@ -146,38 +146,4 @@ async function sessionDetail(
     return { ...endedSessionView(diagnosis, ended), ephemerals: [], watches: [] }
   const message = `This server has no record of session ${formatSessionId(id)}. It may have ended long ago or before this server started. Try another member.`
   throw new HttpError(404, 'NO_SESSION', message)
-}
-
-async function livePage(operations: ServerOperations, limit: number, after = '0'): Promise<Page> {
-  const cursor = BigInt(after)
-  // One more shows whether there is a next page.
-  const connections = await connectionsAfter(operations, cursor, limit + 1)
-  const { bySessionId, otherLocalCount, unaskedServerIds } = connections
-  const otherLocalIds = [...bySessionId]
-    .filter(([, it]) => it.isLocal && it.serverId !== operations.inspection.serverId)
-    .map(([id]) => id)
-  const ids = liveSessionIds(operations, otherLocalIds)
-  const start = ids.findIndex((id) => id > cursor)
-  const rest = ids.subarray(start === -1 ? ids.length : start)
-  const sessions = [...rest.subarray(0, limit)].flatMap(
-    (id) => liveSessionView(operations, id as SessionId, bySessionId.get(id as SessionId)) ?? [],
-  )
-  const next = rest.length > limit ? formatSessionId(rest[limit - 1] as SessionId) : null
-  const total = ids.length - otherLocalIds.length + otherLocalCount
-  return { total, sessions, next, unaskedServerIds }
-}
-
-function endedPage(
-  diagnosis: ServerDiagnosis,
-  state: 'expired' | 'ended',
-  limit: number,
-  after = 'Infinity',
-): Page {
-  const all = diagnosis.sessions.ended().filter((it) => state === 'ended' || it.state === state)
-  const rest = all.filter(({ ordinal }) => ordinal < Number(after))
-  return {
-    total: all.length,
-    sessions: rest.slice(0, limit).map((ended) => endedSessionView(diagnosis, ended)),
-    next: rest.length > limit ? String(rest[limit - 1]!.ordinal) : null,
-  }
 }

@@ -51,6 +51,7 @@ export function liveSessionView(
     serverId: open?.serverId ?? null,
     clientAddress: last?.address ?? null,
     user: last?.user,
+    ...(open?.isConsole === true && { isConsole: true }),
     lastContactAt: last === undefined ? null : wallTimeOf(last.lastContactMs),
     ephemeralCount: tree.znodes.ephemeralCountOf(id),
     watchCount: open?.watchCount ?? null,

@@ -84,6 +84,14 @@ export class BackupDirectory {
     return found
   }
 
+  /** The history's backups that have their snapshot, oldest first. */
+  async restorable(history: string): Promise<readonly StoredBackup[]> {
+    const found: StoredBackup[] = []
+    for (const backup of await this.#backupsOf(history))
+      if (await this.#medium.hasSnapshot(backup)) found.push(backup)
+    return found
+  }
+
   async #withTails(backup: StoredBackup): Promise<NewestBackup> {
     if (!(await this.#medium.hasSnapshot(backup))) return backup
     const { path, manifest } = backup

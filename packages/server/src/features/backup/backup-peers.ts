@@ -4,6 +4,7 @@ import type { Ensemble } from '../../ensemble/ensemble.ts'
 import type { NoAnswer } from '../../ensemble/peer-questions.ts'
 import { carefulAnswerMs } from '../../ensemble/peer-questions.ts'
 import type { HistoryRecord } from './backup-record.ts'
+import type { ListedBackup } from './scheduled-backups.ts'
 
 export interface MemberReport {
   readonly serverId: number
@@ -48,6 +49,7 @@ const noPause: Pause = { durationMs: 0, untilMs: 0 }
 /** An earlier release may log an error for each question, but a broken connection looks the same. So the pause doubles up to this. */
 const pauseMsMax = 3_600_000
 const backupMsMax = 6 * 3_600_000
+const listMsMax = 15_000
 
 export class BackupPeers {
   /** The ready members' answers to the last survey. */
@@ -98,6 +100,16 @@ export class BackupPeers {
     if (typeof answer === 'string')
       throw new Error(`Server ${serverId}, which takes the backups, did not answer`)
     if ('problem' in answer) throw new Error(`Server ${serverId}: ${String(answer.problem)}`)
+  }
+
+  async requestList(serverId: number): Promise<readonly ListedBackup[]> {
+    const answer = await this.#ensemble!.questions.ask(serverId, { type: 'backup-list' }, listMsMax)
+    if (typeof answer === 'string')
+      throw new Error(
+        `Server ${serverId}, which takes the backups, did not answer, or runs an earlier release`,
+      )
+    if ('problem' in answer) throw new Error(`Server ${serverId}: ${String(answer.problem)}`)
+    return (answer as { readonly backups: readonly ListedBackup[] }).backups
   }
 
   async #ask(serverId: number): Promise<MemberReport | NoAnswer> {

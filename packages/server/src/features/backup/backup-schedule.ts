@@ -21,7 +21,7 @@ import { BackupPeers, isPreferred, type MemberReport } from './backup-peers.ts'
 import { BackupRecord } from './backup-record.ts'
 import { BackupSource, type SourceParts } from './backup-source.ts'
 import type { BackupStatus } from '../../monitoring/backup-status.ts'
-import { isOverdue, type ScheduledBackups } from './scheduled-backups.ts'
+import { isOverdue, type ListedBackup, type ScheduledBackups } from './scheduled-backups.ts'
 import { BackupVolume, VolumeError } from './backup-volume.ts'
 import { BackupWriter } from './backup-writer.ts'
 import { DirectoryError, DirectoryProcess } from './directory-process.ts'
@@ -177,6 +177,21 @@ export class BackupSchedule implements ScheduledBackups {
     const other = this.#isActive ? undefined : this.#peers.active
     if (other === undefined) return await this.#takeHere()
     await this.#peers.requestBackup(other.serverId).finally(() => this.#survey())
+  }
+
+  async list(): Promise<readonly ListedBackup[]> {
+    if (this.#isActive) return await this.#listHere()
+    const { active } = this.#peers
+    if (active === undefined) throw new Error('No member takes the backups at the moment')
+    return await this.#peers.requestList(active.serverId)
+  }
+
+  /** Answers another member's question `backup-list`. */
+  async listForPeer(): Promise<object> {
+    return await this.#listHere().then(
+      (backups) => ({ backups }),
+      (error: unknown) => ({ problem: describeDiskError(error) }),
+    )
   }
 
   /** Answers another member's question `backup`. */
@@ -394,6 +409,18 @@ export class BackupSchedule implements ScheduledBackups {
 
   #warnEnded(message: string): void {
     this.#parts.log.write({ level: 'warn', code: 'BACKUP_ARCHIVE_ENDED', message })
+  }
+
+  async #listHere(): Promise<readonly ListedBackup[]> {
+    if (!this.#isActive) throw new Error('Another member takes the backups now')
+    const history = this.#record.current?.history
+    const backups = history === undefined ? [] : await this.#directory.call('restorable', history)
+    return backups.map(({ path, manifest: { fromMs, untilMs, bytes } }) => ({
+      path,
+      fromMs,
+      untilMs,
+      bytes,
+    }))
   }
 
   async #takeHere(): Promise<void> {

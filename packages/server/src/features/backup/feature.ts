@@ -30,6 +30,7 @@ export async function backupFeature(
     questions: {
       backups: ({ from }) => backups.schedule?.reportTo(Number(from)),
       backup: () => backups.schedule?.takeForPeer(),
+      'backup-list': () => backups.schedule?.listForPeer(),
     },
     services: { backupStatus: () => backups.status },
   }

@@ -19,6 +19,14 @@ export function isOverdue({ ageMs, logAgeMs, intervalMs, runningMs }: BackupAges
   return Math.min(lateMs, runningMs) > overdueGraceMs
 }
 
+export interface ListedBackup {
+  readonly path: string
+  readonly fromMs: number
+  /** It is before `fromMs` until logs have been archived. */
+  readonly untilMs: number
+  readonly bytes: number
+}
+
 export interface ScheduledBackups {
   readonly status: BackupStatus
   /**
@@ -26,4 +34,9 @@ export interface ScheduledBackups {
    * @throws Error whose message has the cause
    */
   takeNow(): Promise<void>
+  /**
+   * Has the active member read the backups of the current history from its directory, oldest first. The caller must check the answer.
+   * @throws Error whose message has the cause
+   */
+  list?(): Promise<readonly ListedBackup[]>
 }

@@ -50,20 +50,31 @@ export function expiryLine(
   }
 }
 
+/** The times of a request, on the monotonic clock. */
+export type RequestTimes = Pick<SlowRequest, 'receivedAtMs' | 'submittedAtMs' | 'answeredAtMs'>
+
+/** What a slow request has waited for. */
+export interface Delays {
+  readonly stage: keyof typeof stageTexts
+  readonly durationMs: number
+  readonly queueMs: number
+  readonly commitMs: number
+  readonly fsyncMs: number
+  readonly stalledMs: number
+}
+
 /**
  * Names the stage that took the most time. An fsync or a stall is named if it covers at least half of the request. Otherwise any
  * election is named, however short, because the request also waited while the loss of the leader was being detected.
- * @param count the slow requests that were answered together with this one, which was the slowest
  */
-export function slowRequestLine(
-  request: SlowRequest,
-  count: number,
+export function delaysOf(
+  request: RequestTimes,
   during: {
     readonly fsyncs: readonly StallEvent[]
     readonly pauses: readonly StallEvent[]
     readonly hasElection: boolean
   },
-): LogLine<LogCode> {
+): Delays {
   const { receivedAtMs, answeredAtMs, submittedAtMs = answeredAtMs } = request
   const durationMs = answeredAtMs - receivedAtMs
   const queueMs = submittedAtMs - receivedAtMs
@@ -75,21 +86,20 @@ export function slowRequestLine(
   if (2 * fsyncMs >= durationMs) stage = 'fsync'
   else if (2 * stalledMs >= durationMs) stage = 'event-loop'
   else if (during.hasElection) stage = 'election'
+  return { stage, durationMs, queueMs, commitMs, fsyncMs, stalledMs }
+}
+
+/** @param count the slow requests that were answered together with this one, which was the slowest */
+export function slowRequestLine(
+  request: SlowRequest,
+  count: number,
+  delays: Delays,
+): LogLine<LogCode> {
   const operation = opName(request.type) ?? String(request.type)
   return {
     level: 'warn',
     code: 'REQUEST_SLOW',
-    message: `A request (${operation}) took ${durationMs} ms, mostly ${stageTexts[stage]}.`,
-    fields: {
-      ...request.logFields,
-      operation,
-      stage,
-      durationMs,
-      queueMs,
-      commitMs,
-      fsyncMs,
-      stalledMs,
-      count,
-    },
+    message: `A request (${operation}) took ${delays.durationMs} ms, mostly ${stageTexts[delays.stage]}.`,
+    fields: { ...request.logFields, operation, ...delays, count },
   }
 }

@@ -1,10 +1,12 @@
 /** Diagnosis: records roles, elections, stalls, ended sessions and the load, and lets the members read each other's records. */
 import type { FeatureWith } from '../../core/feature.ts'
 import type { ServerCore } from '../../core/server-core.ts'
+import type { MemoryView } from '../memory/feature.ts'
 import type { TracingView } from '../tracing/feature.ts'
 import { LoadSamples } from './load-samples.ts'
 import { MemberReports } from './member-reports.ts'
 import { ServerDiagnosis } from './server-diagnosis.ts'
+import { profileOf } from './server-profile.ts'
 
 export interface DiagnosisView {
   readonly records: ServerDiagnosis
@@ -15,6 +17,7 @@ export interface DiagnosisView {
 export function diagnosisFeature(
   core: ServerCore,
   tracer: TracingView,
+  memory: MemoryView,
 ): FeatureWith<DiagnosisView> {
   const { config, driver, ensemble, inspection } = core
   const records = new ServerDiagnosis({
@@ -35,6 +38,7 @@ export function diagnosisFeature(
     diagnosis: records,
     partitions: core.partitions,
     questions: ensemble?.questions,
+    profile: () => profileOf(core, memory),
     lagReported: () => core.progress.lagReported(),
   })
   return {

@@ -27,6 +27,7 @@ import { type SurveyedPartitions, surveySessions } from './access-survey.ts'
 import type { LoadSamples, LoadSample } from './load-samples.ts'
 import type { RolePeriod } from './role-periods.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
+import type { ServerProfile } from './server-profile.ts'
 import { lastConnectionOf } from './session-records.ts'
 import {
   countWatches,
@@ -38,6 +39,7 @@ import {
 /** Session IDs are decimal text. */
 export type MemberQuestion =
   | { readonly type: 'srvr' }
+  | { readonly type: 'profile' }
   | { readonly type: 'can-enforce' }
   | ({ readonly type: 'watch-counts' } & WatchCountsQuestion)
   | { readonly type: 'load'; readonly since: number }
@@ -56,6 +58,8 @@ export interface ConnectedSession {
   readonly user?: string | undefined
   readonly timeoutMs: number
   readonly isLocal: boolean
+  /** Whether the admin server has opened it for a user of the console or the HTTP API. Missing up to 0.8.0. */
+  readonly isConsole?: boolean | undefined
   readonly silentMs: number
   readonly watchCount: number
 }
@@ -110,6 +114,7 @@ export interface MemberReportsParts {
   /** Another member has called {@link MemberReports.reportLag} for this one. */
   readonly lagReported: () => void
   readonly partitions: SurveyedPartitions | undefined
+  readonly profile?: () => Promise<ServerProfile>
 }
 
 interface Asking {
@@ -141,7 +146,11 @@ const countedWatchesMax = 1_000
 export class MemberReports {
   /** What this member answers to the others, and to its own admin server. */
   readonly questions: Questions = {
-    srvr: ({ prefers }) => (prefers === 'refusals' ? this.#refusals() : this.#srvr()),
+    srvr: ({ prefers }) => {
+      if (prefers === 'profile') return this.#parts.profile?.()
+      return prefers === 'refusals' ? this.#refusals() : this.#srvr()
+    },
+    profile: () => this.#parts.profile?.(),
     refusals: () => this.#refusals(),
     roles: () => this.#roles(),
     traffic: () => this.#traffic(),
@@ -198,9 +207,13 @@ export class MemberReports {
       question.type === 'can-enforce'
     )
       return await questions!.ask(serverId, question, endAnswerMsMax)
-    // An earlier release answers this as `srvr`. An unknown type would pause the questions that it does know.
-    const compatible = { type: 'srvr', prefers: 'refusals' } as const
-    return await this.#poll(serverId, question.type === 'refusals' ? compatible : question)
+    // An earlier release answers these as `srvr`. An unknown type would pause the questions that it does know.
+    const { type } = question
+    const compatible = { type: 'srvr', prefers: type } as const
+    return await this.#poll(
+      serverId,
+      type === 'refusals' || type === 'profile' ? compatible : question,
+    )
   }
 
   /** Has another member reload its configuration. The caller must check the answer. Never rejects. */
@@ -296,7 +309,8 @@ export class MemberReports {
         ? watchCountOf(held.totalCount, held.entries())
         : watchCountOf(tree.watches.watchCountOf(connection), tree.watches.watchesOf(connection))
       const silentMs = monotonicMs() - lastContactMs
-      return { id: String(id), address, user, timeoutMs, isLocal, silentMs, watchCount }
+      const isConsole = connection.link.isInProcess === true
+      return { id: String(id), address, user, timeoutMs, isLocal, isConsole, silentMs, watchCount }
     })
     return { sessions, localCount: open.filter((it) => it.session?.isLocal === true).length }
   }

@@ -1,7 +1,7 @@
 /** Records a server's events and how its sessions ended, logs expiries and slow requests, and exposes these to the admin server. */
 import type { ServerConfig } from '@quorate/config'
 import type { LogCode, Membership, MembershipStore, Role } from '@quorate/consensus'
-import { OpCode } from '@quorate/protocol'
+import { formatHostPort, OpCode } from '@quorate/protocol'
 import type {
   AnsweredRequest,
   ClientConnection,
@@ -12,8 +12,15 @@ import type {
 import { type ServerObserver, slowRequestMsOf } from '../../core/server-observers.ts'
 import { monotonicMs } from '../../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../../logging/server-log.ts'
-import type { ServerTracer } from '../tracing/server-tracer.ts'
-import { expiryLine, type SlowRequest, slowRequestLine } from './diagnosis-lines.ts'
+import type { ServerTracer, TraceContext } from '../tracing/server-tracer.ts'
+import {
+  type Delays,
+  delaysOf,
+  expiryLine,
+  type RequestTimes,
+  type SlowRequest,
+  slowRequestLine,
+} from './diagnosis-lines.ts'
 import { Recent } from '../../monitoring/recent.ts'
 import { type ObservedRole, RolePeriods } from './role-periods.ts'
 import { type EventWindow, ServerEvents, type StallEvent } from './server-events.ts'
@@ -48,7 +55,7 @@ const evidenceMsMin = 3_000
 /** The time that members get to connect to a new leader before they count as unreachable. */
 const joinMs = 1_000
 
-export class ServerDiagnosis implements ServerObserver {
+export class ServerDiagnosis implements ServerObserver, TraceContext {
   readonly tracer?: ServerTracer | undefined
   readonly serverId: number
   slowRequestMs: number = Infinity
@@ -75,6 +82,7 @@ export class ServerDiagnosis implements ServerObserver {
     this.#options = options
     this.serverId = options.serverId
     this.tracer = options.tracer
+    if (this.tracer !== undefined) this.tracer.context = this
     this.reloaded()
     this.#setRole('looking')
   }
@@ -86,6 +94,17 @@ export class ServerDiagnosis implements ServerObserver {
   /** The active configuration; undefined on a standalone server. */
   get membership(): Membership | undefined {
     return this.#options.memberships()?.committed
+  }
+
+  get memberAddresses(): string | undefined {
+    if (this.membership === undefined) return undefined
+    const members = [...this.membership.memberById.values()]
+    const addresses = members.map(({ quorumAddresses }) => formatHostPort(quorumAddresses[0]!))
+    return addresses.toSorted().join()
+  }
+
+  stageOf(request: RequestTimes): string {
+    return this.#delaysOf(request).stage
   }
 
   /** The roles of this server and of the members that it exchanges transactions with. */
@@ -193,13 +212,7 @@ export class ServerDiagnosis implements ServerObserver {
       log.write(expiryLine(ended, verdict, window))
     }
     if (this.#slowest === undefined) return
-    const pauses = this.events.stalls().filter(({ kind }) => kind === 'event-loop')
-    const { elections } = this.events.between(
-      this.#slowest.receivedAtMs,
-      this.#slowest.answeredAtMs,
-    )
-    const during = { fsyncs: this.#longFsyncs.list(), pauses, hasElection: elections.length > 0 }
-    const line = slowRequestLine(this.#slowest, this.#slowCount, during)
+    const line = slowRequestLine(this.#slowest, this.#slowCount, this.#delaysOf(this.#slowest))
     const traceId = this.tracer?.cite(log.admits?.(line.code) ?? true)
     log.write(traceId === undefined ? line : { ...line, fields: { ...line.fields, traceId } })
     this.#slowest = undefined
@@ -244,6 +257,13 @@ export class ServerDiagnosis implements ServerObserver {
     if (connection !== undefined && connection.outstandingCount > 1) this.#finished.add(connection)
     const ephemeralCount = this.replica.tree.znodes.ephemeralCountOf(ending.id)
     this.#ended(this.sessions.ending(ending, connection, { atMs: monotonicMs(), ephemeralCount }))
+  }
+
+  #delaysOf(request: RequestTimes): Delays {
+    const pauses = this.events.stalls().filter(({ kind }) => kind === 'event-loop')
+    const { elections } = this.events.between(request.receivedAtMs, request.answeredAtMs)
+    const fsyncs = this.#longFsyncs.list()
+    return delaysOf(request, { fsyncs, pauses, hasElection: elections.length > 0 })
   }
 
   /** A server that knows nothing about an expired session logs nothing. */

@@ -103,6 +103,11 @@ export class SpaceManager {
     })
   }
 
+  /** As last measured. */
+  get volumes(): Readonly<Record<Volume, VolumeSpace>> {
+    return this.#space
+  }
+
   /** Call this when the replica has loaded its data. Files that are not on a real disk are only purged. */
   start(driver: ReplicaDriver, { hasRealFiles }: { readonly hasRealFiles: boolean }): void {
     const port = this.#port

@@ -6,7 +6,7 @@ import { OpCode, pathWatchRequest } from '@quorate/protocol'
 import type { ClientConnection, ServerReplica } from '@quorate/replica'
 import { Recent } from '../../../src/monitoring/recent.ts'
 import { RolePeriods } from '../../../src/features/diagnosis/role-periods.ts'
-import { slowRequestLine } from '../../../src/features/diagnosis/diagnosis-lines.ts'
+import { delaysOf } from '../../../src/features/diagnosis/diagnosis-lines.ts'
 import { ServerDiagnosis } from '../../../src/features/diagnosis/server-diagnosis.ts'
 import { type EndFacts, verdictOf } from '../../../src/features/diagnosis/session-cause.ts'
 import { blockFor, startStandalone } from '../../server-fixture.ts'
@@ -118,11 +118,10 @@ describe('verdictOf on a follower', () => {
 function stageOf(submittedAtMs: number | undefined, pausedMs = 0, hasElection = false): unknown {
   const times = { receivedAtMs: 0, submittedAtMs, answeredAtMs: 1_000 }
   const pauses = [{ kind: 'event-loop' as const, startedAtMs: 0, durationMs: pausedMs }]
-  const request = { type: OpCode.setData, ...times, logFields: {} }
-  return slowRequestLine(request, 1, { fsyncs: [], pauses, hasElection }).fields?.['stage']
+  return delaysOf(times, { fsyncs: [], pauses, hasElection }).stage
 }
 
-describe('slowRequestLine', () => {
+describe('delaysOf', () => {
   it('names an election that the request waited for', () => {
     assert.deepEqual(
       [stageOf(undefined, 0, true), stageOf(100, 0, true), stageOf(100, 600, true)],

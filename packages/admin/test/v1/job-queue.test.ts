@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Credentials } from '../../src/access/access.ts'
-import { UndoQueue } from '../../src/v1/undo/undo-queue.ts'
+import { JobQueue } from '../../src/v1/jobs/job-queue.ts'
 
 test('administrators pass a full queue, and displace only the running job of another user', async () => {
-  const queue = new UndoQueue()
+  const queue = new JobQueue()
   let order = ''
   const jobs = 'a a b c d e f g h i X X'.split(' ').map((digest) =>
     queue.run({ digest, isAdministrator: digest === 'X' } as Credentials, (displaced) => {

@@ -7,8 +7,8 @@
  */
 import { parentOf } from '@quorate/protocol/internal'
 import { sequenceMax } from '@quorate/tree/internal'
-import type { ExportedNode } from '../export/export-format.ts'
-import type { Outline } from './export-file.ts'
+import type { Outline } from './export-content.ts'
+import type { ExportedNode } from './export-format.ts'
 
 /** A two-thousandth of a counter's range. */
 const nearbyMax = 1_000_000

@@ -1,11 +1,10 @@
 /** Reads a subtree depth first, in sorted order, with a bounded number of requests in flight. It is not an atomic view. */
 import { childPath, type NodeType, ZooKeeperError } from '@quorate/client'
 import { unless } from '@quorate/client/internal-core'
-import { reasonOf } from '@quorate/data-tools/reporting'
-import { sequenceOf } from '@quorate/data-tools/undo'
-import { DataToolError } from '../backup/data-tool-error.ts'
-import type { ExportedNode } from './export-format.ts'
-import type { Client } from '../connection/tool-session.ts'
+import { reasonOf } from '../reporting.ts'
+import { sequenceOf } from '../undo/index.ts'
+import type { Client, ExportedNode } from './export-format.ts'
+import { SubtreeError } from './subtree-error.ts'
 
 export interface ReaderOptions {
   readonly readsAcls: boolean
@@ -34,7 +33,7 @@ export class SubtreeReader {
     this.#options = options
   }
 
-  /** @throws DataToolError */
+  /** @throws SubtreeError */
   async *nodes(root: string): AsyncGenerator<ExportedNode> {
     const stack: { readonly path: string; reading?: Promise<Reading> }[] = [{ path: root }]
     while (stack.length > 0) {
@@ -43,7 +42,7 @@ export class SubtreeReader {
       const { path, reading: pending } = stack.pop()!
       const reading = await pending!
       if (reading.type === 'failed')
-        throw new DataToolError(
+        throw new SubtreeError(
           'SERVER_UNREACHABLE',
           `Cannot read ${path}: ${reasonOf(reading.cause)}.`,
           reading.cause,
@@ -55,7 +54,7 @@ export class SubtreeReader {
             stack.push({ path: childPath(path, name) })
       } else if (path === root) {
         const other = reading.type === 'missing' ? 'it does not exist' : 'it is an ephemeral node'
-        throw new DataToolError(
+        throw new SubtreeError(
           'EXPORT_UNREADABLE',
           `Cannot export ${path}: ${reading.type === 'unreadable' ? reading.reason : other}.`,
           reading.type === 'unreadable' ? reading.cause : undefined,

@@ -8,12 +8,14 @@
  *
  * Nodes have `sequence` since version 2, and `version` since version 3.
  */
-import type { Acl } from '@quorate/client'
-import { dataFields } from '@quorate/client/internal'
+import type { Acl, ZooKeeper } from '@quorate/client'
+import { dataFields, permsText } from '@quorate/client/internal'
 import { printableJson } from '@quorate/log'
-import { pathProblem, ttlMax } from '@quorate/protocol'
+import { ttlMax } from '@quorate/protocol'
+import { checkedPath } from '@quorate/protocol/internal'
 import { sequenceMax } from '@quorate/tree/internal'
-import { permsText } from '../shell/acl-text.ts'
+
+export type Client = ZooKeeper<'bytes'>
 
 export const formatName = 'quorate-export'
 export const formatVersion = 3
@@ -97,12 +99,9 @@ export function fieldsOf(
   throw new Error(`unknown field "${unknown.slice(0, 40)}"; expected ${names.join(', ')}`)
 }
 
-export function checkedPath(name: string, path: unknown): string {
-  if (typeof path !== 'string') throw new Error(`"${name}" must be a string`)
-  const problem = pathProblem(path)
-  if (problem !== undefined)
-    throw new Error(`the ${name} "${path.slice(0, 200)}" is invalid because ${problem}`)
-  return path
+/** Whether the server keeps this node for itself. */
+export function isSystemPath({ chroot }: { readonly chroot: string }, path: string): boolean {
+  return /^\/zookeeper(\/|$)/.test(chroot + path)
 }
 
 function dataOf({ data, dataBase64 }: Readonly<Record<string, unknown>>): Uint8Array | null {

@@ -8,6 +8,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
 import { hasCode, unless } from '@quorate/client/internal-core'
+import { parentOf } from '@quorate/protocol/internal'
 import {
   type CounterLimits,
   createAtVersion,
@@ -15,10 +16,8 @@ import {
   nodeExists,
   raiseCounter,
   setAtVersion,
-} from '@quorate/data-tools/undo'
-import { parentOf } from '@quorate/protocol/internal'
-import type { ExportedNode } from '../export/export-format.ts'
-import type { Client } from '../connection/tool-session.ts'
+} from '../undo/index.ts'
+import type { Client, ExportedNode } from './export-format.ts'
 
 export const existingChoices = ['fail', 'skip', 'overwrite'] as const
 export type Existing = (typeof existingChoices)[number]

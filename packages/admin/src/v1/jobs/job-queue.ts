@@ -1,11 +1,11 @@
-/** Runs one undo or preview at a time: first those of administrators, and then one for each other login, in order of arrival. */
+/** Runs one undo, export, import or preview at a time: first those of administrators, and then one for each other login, in order of arrival. */
 import type { Credentials } from '../../access/access.ts'
 import { treeError } from '../tree/tree-error.ts'
 
 /** Fewer than the sessions of one address, so that one is left for an administrator. Its session bounds its own requests. */
 const lengthMax = 8
 
-export class UndoQueue {
+export class JobQueue {
   /** The first entry is running. */
   readonly #entries: { user: Credentials; displaced: AbortController; start(): void }[] = []
 
@@ -17,7 +17,7 @@ export class UndoQueue {
       (it) => it.user.digest === user.digest && it.user.certificateName === user.certificateName,
     )
     if (!user.isAdministrator && (hasEntry || entries.length >= lengthMax))
-      throw treeError('BUSY', 'This server is running another undo or preview. Retry later.')
+      throw treeError('BUSY', 'This server is running another undo, export or import. Retry later.')
     if (user.isAdministrator && !entries[0]?.user.isAdministrator) entries[0]?.displaced.abort()
     await new Promise<void>((start) => {
       if (entries.push({ user, displaced, start }) === 1) start()

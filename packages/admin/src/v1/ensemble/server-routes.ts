@@ -1,0 +1,64 @@
+/** `/v1/servers`. It answers without a quorum. */
+import type { ServerOperations } from '@quorate/server'
+import type { NoAnswer } from '@quorate/server/internal'
+import { requireUser } from '../../access/access.ts'
+import type { AdminApp, AdminContext } from '../../admin-context.ts'
+import { type ServerEntry, type ServerProfile, serversSchema } from '../contract/servers.ts'
+import { askMember } from './ask-member.ts'
+import { isUnreachable, memberIdsOf, MemberPoll } from './member-poll.ts'
+import { MemberProbes } from './member-probes.ts'
+import { differencesOf } from './server-differences.ts'
+
+/** A profile that is older does not describe a running server. */
+const ageMsMax = 10_000
+const waitMsMax = 2_500
+
+const schema = {
+  summary: 'The version, settings, resources and warnings of each member, and their differences',
+  response: { 200: serversSchema },
+}
+
+export function registerServers(app: AdminApp, context: AdminContext): void {
+  const probes = new MemberProbes(context.config)
+  const profiles = new MemberPoll<ServerProfile | NoAnswer>(
+    async ({ id }, operations) =>
+      isUnreachable(operations, id) ? 'unreachable' : await profileOf(operations, id),
+    waitMsMax,
+  )
+  app.get('/v1/servers', { schema }, async (request) => {
+    const operations = context.requireOperations()
+    const { serverId } = operations.inspection
+    const [own] = await Promise.all([
+      profileOf(operations, serverId),
+      profiles.refresh(operations),
+      probes.refresh(operations),
+    ])
+    const servers = memberIdsOf(operations).map((id): ServerEntry => {
+      const answer = id === serverId ? own : (profiles.resultOf(id, ageMsMax) ?? 'silent')
+      if (typeof answer === 'string') return withoutProfile(id, probes.resultOf(id)?.version)
+      // A warning can name clients and paths.
+      const warnings = requireUser(request).isAdministrator ? answer.warnings : null
+      return {
+        id,
+        version: `Quorate ${answer.version}`,
+        profile: { ...answer, warnings },
+        problem: null,
+      }
+    })
+    return { servers, differences: differencesOf(servers) }
+  })
+}
+
+function profileOf(operations: ServerOperations, id: number): Promise<ServerProfile | NoAnswer> {
+  return askMember(operations, id, { type: 'profile' })
+}
+
+/** @param announced the version in its answer to `srvr` */
+function withoutProfile(id: number, announced: string | undefined): ServerEntry {
+  if (announced === undefined)
+    return { id, version: null, profile: null, problem: 'This server does not answer.' }
+  const own = /quorate[- ]([^\s,]+)/.exec(announced)?.[1]
+  const version = own === undefined ? `ZooKeeper ${announced.split('-', 1)[0]}` : `Quorate ${own}`
+  const problem = `This server runs ${version}, and has not reported more. That needs Quorate 0.9.0 or later, and a link to its quorum port.`
+  return { id, version, profile: null, problem }
+}

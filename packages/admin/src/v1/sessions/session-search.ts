@@ -1,0 +1,66 @@
+/** Turns the text of a search into a test of sessions. It finds only what the user may see. */
+import { pathProblem } from '@quorate/protocol'
+import type { FastifyRequest } from 'fastify'
+import { requireGrants, requireUser } from '../../access/access.ts'
+import type { Session } from '../contract/sessions.ts'
+import { limited } from '../limited.ts'
+import { SubtreeScan } from '../tree/subtree-scan.ts'
+import { treeError } from '../tree/tree-error.ts'
+import type { UserClient } from '../users/user-client.ts'
+import type { Users } from '../users/users.ts'
+
+export interface SessionFilter {
+  readonly matches: (session: Pick<Session, 'id' | 'clientAddress' | 'user'>) => boolean
+  /** Whether some nodes below the path were not read. */
+  readonly isPartial: boolean
+}
+
+const scansMax = 4
+/** Enough for a parent with 100,000 children and its surroundings. */
+const scanLimits = { nodesMax: 200_000, durationMs: 15_000 }
+
+export function sessionFilter(
+  users: Users,
+): (request: FastifyRequest, text: string) => Promise<SessionFilter> {
+  const scan = limited(scansMax, 'searches')
+  return async (request, text) => {
+    if (!text.startsWith('/')) return textFilter(text, requireUser(request).isAdministrator)
+    const path = text.replace(/(?<=.)\/$/, '')
+    const problem = pathProblem(path)
+    if (problem !== undefined)
+      throw treeError('BAD_ARGUMENTS', `The path is invalid because ${problem}.`)
+    requireGrants(request, path)
+    return await users.use(request, (zk) => scan(() => ownerFilter(zk, path)))
+  }
+}
+
+function textFilter(text: string, seesUsers: boolean): SessionFilter {
+  const wanted = text.toLowerCase()
+  return {
+    isPartial: false,
+    matches: ({ id, clientAddress, user }) =>
+      [id, clientAddress, seesUsers ? user : undefined].some(
+        (field) => field?.toLowerCase().includes(wanted) === true,
+      ),
+  }
+}
+
+async function ownerFilter(zk: UserClient, path: string): Promise<SessionFilter> {
+  const owners = new Set<bigint>()
+  const { stoppedBy, deniedCount } = await new SubtreeScan(
+    zk,
+    {
+      isFull: () => false,
+      children: () => Promise.resolve(),
+      nodes(nodes) {
+        for (const { stat } of nodes) owners.add(stat.ephemeralOwner)
+        return Promise.resolve()
+      },
+    },
+    scanLimits,
+  ).run(path)
+  return {
+    isPartial: stoppedBy !== null || deniedCount > 0,
+    matches: ({ id }) => owners.has(BigInt(id)),
+  }
+}

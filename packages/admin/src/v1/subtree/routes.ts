@@ -1,0 +1,147 @@
+/** `/v1/export` and `/v1/import`. A copy is an export and an import. */
+import type { IncomingMessage } from 'node:http'
+import { addAbortSignal } from 'node:stream'
+import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
+import { printableJson } from '@quorate/log'
+import { shellWord } from '@quorate/log/internal'
+import { entryScript } from '@quorate/protocol/internal'
+import type { FastifyReply } from 'fastify'
+import { requireGrants, requireUser, requireWritable } from '../../access/access.ts'
+import type { AdminApp, AdminContext } from '../../admin-context.ts'
+import { HttpError } from '../../http-error.ts'
+import {
+  exportQuerySchema,
+  type Import,
+  importQuerySchema,
+  importSchema,
+  subtreeBytesMax,
+} from '../contract/subtree.ts'
+import type { JobQueue } from '../jobs/job-queue.ts'
+import type { JobFailure } from '../jobs/job-session.ts'
+import { jobLimitOf, runInThread } from '../jobs/job-thread.ts'
+import { treeError } from '../tree/tree-error.ts'
+import type { Users } from '../users/users.ts'
+import type { Exported, ExportJob, ImportJob } from './subtree-worker.ts'
+
+/** The upload holds the queue, so it must not take long. */
+const uploadMsMax = 120_000
+
+const statusByCode: Readonly<Record<string, number>> = {
+  IMPORT_FILE_INVALID: 400,
+  EXPORT_UNREADABLE: 409,
+  IMPORT_NODE_EXISTS: 409,
+  IMPORT_INCOMPLETE: 409,
+  SERVER_UNREACHABLE: 503,
+}
+
+const schemas = {
+  export: {
+    summary: 'Download a subtree, as `quorate export` writes it',
+    querystring: exportQuerySchema,
+  },
+  import: {
+    summary: 'Preview or run the import of an export, which is sent as application/octet-stream',
+    querystring: importQuerySchema,
+    response: { 200: importSchema },
+  },
+}
+
+export function registerSubtrees(
+  app: AdminApp,
+  context: AdminContext,
+  users: Users,
+  queue: JobQueue,
+): void {
+  const script = entryScript(import.meta, './subtree-worker.ts')
+  const queued = <T>(
+    reply: FastifyReply,
+    job: (displaced: AbortSignal) => Promise<T>,
+  ): Promise<T> => {
+    reply.raw.setTimeout(0)
+    return users.use(reply.request, () => queue.run(requireUser(reply.request), job))
+  }
+
+  app.get('/v1/export', { schema: schemas.export }, async (request, reply) => {
+    const { query } = request
+    requireGrants(request, query.path)
+    const command = `quorate export ${shellWord(query.path)}`
+    const { file, nodeCount, warnings } = await queued(reply, async (displaced) => {
+      const job: ExportJob = { ...query, ...limitsOf(context, false, command) }
+      const answer = await runInThread<Exported>({ context, reply, displaced, script }, job)
+      if ('code' in answer) throw errorOf(answer, command)
+      return answer
+    })
+    return reply
+      .type('application/json; charset=utf-8')
+      .header('quorate-node-count', nodeCount)
+      .header('quorate-warnings', printableJson(warnings))
+      .send(Buffer.from(file.buffer, file.byteOffset, file.length))
+  })
+
+  void app.register(async (scope: AdminApp) => {
+    // The body is read when the job has its turn, so that only one file is in memory.
+    scope.removeAllContentTypeParsers()
+    scope.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))
+    const options = { schema: schemas.import, config: { changesNothing: true } }
+    scope.post('/v1/import', options, (request, reply) => {
+      const { query } = request
+      const writes = query.preview !== true
+      if (writes) requireWritable(request)
+      requireGrants(request, query.path)
+      const { digest, certificateName } = requireUser(request)
+      const isAuthenticated = (digest ?? certificateName) !== undefined
+      const command = `quorate import FILE --to ${shellWord(query.path)}`
+      return queued(reply, async (displaced) => {
+        const limits = limitsOf(context, writes, command)
+        const file = await bodyOf(request.raw, limits.bytesMax, displaced)
+        if (file === undefined) throw tooLarge(command)
+        const job: ImportJob = { ...query, ...limits, file, isAuthenticated }
+        const answer = await runInThread<Import>({ context, reply, displaced, script }, job)
+        if ('code' in answer) throw errorOf(answer, command)
+        return answer
+      })
+    })
+  })
+}
+
+function limitsOf(context: AdminContext, writes: boolean, command: string) {
+  const limit = jobLimitOf(context, writes)
+  if (limit === undefined) throw tooLarge(command)
+  // The file itself is held by both threads.
+  const bytesMax = Math.floor(Math.min(subtreeBytesMax, limit.valueBytes / 2))
+  return { writes, bytesMax, nodeCountMax: limit.nodeCount }
+}
+
+/** @returns undefined if the body is too long. The rest of it is discarded. */
+async function bodyOf(
+  request: IncomingMessage,
+  bytesMax: number,
+  displaced: AbortSignal,
+): Promise<Uint8Array | undefined> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  const timer = setTimeout(() => request.destroy(), uploadMsMax)
+  try {
+    for await (const chunk of addAbortSignal(displaced, request) as AsyncIterable<Buffer>) {
+      bytes += chunk.length
+      if (bytes <= bytesMax) chunks.push(chunk)
+    }
+  } catch {
+    throw treeError('BUSY', 'The upload was interrupted. Nothing was written.')
+  } finally {
+    clearTimeout(timer)
+  }
+  return bytes <= bytesMax ? Buffer.concat(chunks) : undefined
+}
+
+function tooLarge(command: string): HttpError {
+  const message = `This subtree has more than 32 MiB, or does not fit in the server's memory budget. Nothing was changed. Run this with your connection options: ${command}`
+  return treeError('TOO_LARGE', message, { command })
+}
+
+function errorOf({ code, message, path, causeCode }: JobFailure, command: string): Error {
+  if (code === 'EXPORT_TOO_LARGE') return tooLarge(command)
+  const status = causeCode === 'NoAuth' ? 403 : statusByCode[code]
+  if (code in statusByCode) return new HttpError(status!, code, message, { details: { command } })
+  return new ZooKeeperError(code as ZooKeeperErrorCode, { path })
+}

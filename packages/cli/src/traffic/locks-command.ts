@@ -1,0 +1,86 @@
+/** `quorate locks`. */
+import type { Lock, LockContender, LockList } from '@quorate/admin/contract'
+import { counted, formatTime } from '@quorate/data-tools/reporting'
+import { printableJson, printableText } from '@quorate/log'
+import { checkedPath } from '@quorate/protocol/internal'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { defineSyntax } from '../arguments/syntax.ts'
+import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { ChrootPaths } from '../connection/chroot-paths.ts'
+import { alignedLines, type Cell } from '../status/columns.ts'
+import { printLines } from '../terminal/text-output.ts'
+import { callApi } from './api-call.ts'
+
+const locksMax = 200
+/** Leaves room for a host name of 63 characters and a process ID. */
+const identifierLengthMax = 80
+
+const syntax = defineSyntax({
+  name: 'locks',
+  usage: ['[PATH] [options]'],
+  description: `Lists the locks, semaphores and elections at or below PATH, by default /, with their
+holders and waiters. It knows the layouts of Quorate, Curator and kazoo.
+
+A lock is released when its holder's session ends. "quorate delete NODE" takes it
+away at once, although the holder may keep working until it notices.`,
+  operandsMax: 1,
+  options: {
+    json: { help: 'print one JSON object' },
+    ...adminOptions,
+    timeout: { ...adminOptions.timeout, default: '1m' },
+  },
+  examples: ['--server zk1:2181', '/locks/report --json'],
+  exitCodes: { 0: 'success', 1: 'it failed' },
+  parse: (values, [path = '/'], { given }) => ({
+    target: adminTargetOf(values, given, '/v1/locks'),
+    // People type this after other tools' "lock".
+    path: ['list', 'ls'].includes(path) ? '/' : checkedPath('path', path),
+    isJson: values.json,
+  }),
+})
+
+export const run: Command = defineCommand(
+  syntax,
+  async ({ target, path, isJson }, messages, output) => {
+    const request = await requestTo(target, messages)
+    const paths = new ChrootPaths(request)
+    const list = await callApi<LockList>(request, 'locks', {
+      path: paths.toServer(path),
+      limit: locksMax,
+    })
+    for (const lock of list.locks)
+      for (const each of [lock, ...lock.holders, ...lock.waiters, ...lock.undecided])
+        each.path = paths.toClient(each.path)
+    if (isJson) output.line(printableJson(list))
+    else if (list.locks.length === 0) messages.warn('No held lock was found.')
+    else printLines(output, list.locks.flatMap(linesOf))
+    if (list.stoppedBy !== null)
+      messages.warn(
+        `Stopped after ${counted(list.visitedCount, 'node')}, so there may be more. Name a smaller subtree.`,
+      )
+    if (list.deniedCount > 0)
+      messages.warn(`Skipped ${counted(list.deniedCount, 'subtree')} that you may not read.`)
+  },
+)
+
+function linesOf(lock: Lock, index: number): string[] {
+  const { path, recipe, holderCount, waiterCount, undecidedCount } = lock
+  const rows = [
+    ...lock.holders.map((it) => cellsOf('holder', it)),
+    ...lock.waiters.map((it) => cellsOf('waiter', it)),
+    ...lock.undecided.map((it) => cellsOf('unknown', it)),
+  ]
+  const restCount = holderCount + waiterCount + undecidedCount - rows.length
+  return [
+    ...(index > 0 ? [''] : []),
+    `${printableText(path)} (${recipe}): ${counted(holderCount, 'holder')}, ${counted(waiterCount, 'waiter')}`,
+    ...alignedLines([['', 'STATUS', 'MODE', 'CLIENT', 'SESSION', 'REQUESTED', 'NODE'], ...rows]),
+    ...(restCount > 0 ? [`  and ${restCount} more`] : []),
+  ]
+}
+
+function cellsOf(status: string, contender: LockContender): Cell[] {
+  const { mode, value, sessionId, createdAtMs, path } = contender
+  const client = value?.encoding === 'utf8' ? value.data.slice(0, identifierLengthMax) : ''
+  return ['', status, mode, client || null, sessionId, createdAtMs && formatTime(createdAtMs), path]
+}

@@ -1,0 +1,17 @@
+/** The permissions of an ACL entry as zkCli writes them, such as `cdrwa`. */
+import { Perms } from '@quorate/protocol'
+
+export const permLetters: readonly (readonly [string, number])[] = [
+  ['c', Perms.create],
+  ['d', Perms.delete],
+  ['r', Perms.read],
+  ['w', Perms.write],
+  ['a', Perms.admin],
+]
+
+export function permsText(perms: number): string {
+  return permLetters
+    .filter(([, bit]) => (perms & bit) !== 0)
+    .map(([letter]) => letter)
+    .join('')
+}

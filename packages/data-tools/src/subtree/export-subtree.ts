@@ -1,0 +1,66 @@
+/** Writes a subtree as the lines of an export file. */
+import { counted, type Reporter } from '../reporting.ts'
+import { type Client, headLine, isSystemPath, nodeCountMax, nodeToJson } from './export-format.ts'
+import { SubtreeError } from './subtree-error.ts'
+import { SubtreeReader } from './subtree-reader.ts'
+
+export interface ExportOptions {
+  readonly root: string
+  readonly chroot: string
+  readonly readsAcls: boolean
+  readonly skipsUnreadable: boolean
+}
+
+/**
+ * @returns the number of nodes
+ * @throws SubtreeError; the error of `write`
+ */
+export async function exportSubtree(
+  zk: Client,
+  options: ExportOptions,
+  { warn, startProgress }: Omit<Reporter, 'say'>,
+  write: (line: string) => void,
+): Promise<number> {
+  const { root, readsAcls, skipsUnreadable } = options
+  const progress = startProgress('Exporting')
+  const reader = new SubtreeReader(zk, {
+    readsAcls,
+    isExcluded: (path) => isSystemPath(options, path) && !isSystemPath(options, root),
+    unreadable: (path, reason, cause) => {
+      if (!skipsUnreadable)
+        throw new SubtreeError(
+          'EXPORT_UNREADABLE',
+          `Cannot export ${path}: ${reason}. To leave out such subtrees, pass --skip-unreadable.`,
+          cause,
+        )
+      progress.clear()
+      warn(`Left out ${path} and its descendants: ${reason}.`)
+    },
+  })
+  let count = 0
+  // A line is written when it is known whether a comma follows it.
+  let line = headLine(root)
+  try {
+    for await (const node of reader.nodes(root)) {
+      write(count === 0 ? line : `${line},`)
+      line = nodeToJson(node)
+      if (++count > nodeCountMax)
+        throw new SubtreeError(
+          'EXPORT_TOO_LARGE',
+          `${root} has more than ${nodeCountMax} nodes. Export it in parts, or use "quorate backup".`,
+        )
+      progress.update({ done: count, unit: 'nodes' })
+    }
+  } finally {
+    progress.end()
+  }
+  write(line)
+  write(']}')
+  if (reader.ephemeralCount > 0)
+    warn(`Left out ${counted(reader.ephemeralCount, 'ephemeral node')}.`)
+  if (!reader.knowsTypes)
+    warn(
+      'This server does not report node types, so any container and TTL nodes are exported as persistent nodes.',
+    )
+  return count
+}
