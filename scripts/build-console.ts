@@ -1,5 +1,5 @@
 /** Bundles the web console into static files. The names in `assets/` carry a hash of their content, so browsers may cache them. */
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { build } from 'esbuild'
 import { rootDirectory } from './repository.ts'
@@ -11,6 +11,9 @@ export const bundledLibraries: readonly string[] = [
   '@preact/signals-core',
   'uplot',
   'diff',
+  'lowlight',
+  'devlop',
+  'highlight.js',
 ]
 
 /** Replaces the content of `outdir` with the console. */
@@ -44,6 +47,10 @@ export async function buildConsole(outdir: string): Promise<void> {
 }
 
 function licenseOf(library: string): string {
-  const text = readFileSync(join(rootDirectory, 'node_modules', library, 'LICENSE'), 'utf8')
+  const directory = join(rootDirectory, 'node_modules', library)
+  const file = readdirSync(directory).find((name) => name.toUpperCase() === 'LICENSE')
+  if (file === undefined)
+    throw new Error(`${library} has no license file, so the console cannot bundle it.`)
+  const text = readFileSync(join(directory, file), 'utf8')
   return `${library}\n\n${text.trim()}\n`
 }

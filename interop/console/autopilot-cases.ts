@@ -34,7 +34,7 @@ async function failures({ ui }: Shared): Promise<void> {
   const lost = (await ensemble.leader()) === first ? second! : first!
   await lost.kill()
   await page.getByText('A voter is unhealthy').waitFor()
-  const row = new RegExp(`Server ${lost.id} Voter eu-west-1a Unhealthy`)
+  const row = new RegExp(`Server ${lost.id} 127.0.0.1:\\d+ Voter eu-west-1a Unhealthy`)
   await page.getByRole('row', { name: row }).waitFor()
   await assertAccessible(page)
   await screenshot(page, 'autopilot-degraded')

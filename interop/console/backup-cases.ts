@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { digestId } from '@quorate/protocol'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import {
+  assertAccessible,
   assertFitsNarrowWindow,
   screenshot,
   type Shared,
@@ -29,6 +30,16 @@ export function backupCases(shared: () => Shared): void {
     assert.match(await path.filter({ hasNotText: before }).innerText(), /\/backups\/history-/)
     await screenshot(page, 'backups')
     await assertFitsNarrowWindow(page, 'backups')
+
+    await page.getByRole('button', { name: 'Restorable times' }).click()
+    const rows = page
+      .getByRole('table', { name: 'Backups' })
+      .getByRole('row', { name: /-server0$/ })
+    await rows.nth(1).waitFor()
+    assert.match(await rows.last().innerText(), /^\d{4}-.*\t\d{4}-/)
+    await assertAccessible(page)
+    await screenshot(page, 'backup-list')
+    await assertFitsNarrowWindow(page, 'backup-list')
     await page.close()
   })
 }

@@ -10,7 +10,9 @@ import { ConsoleBrowser, type Shared, startStandalone } from './harness.ts'
 import { historyCases } from './history-cases.ts'
 import { lockCases } from './lock-cases.ts'
 import { partitionCases } from './partition-cases.ts'
+import { serverCases } from './server-cases.ts'
 import { sessionCases } from './session-cases.ts'
+import { subtreeCases } from './subtree-cases.ts'
 import { trafficCases } from './traffic-cases.ts'
 import { treeCases } from './tree-cases.ts'
 import { undoCases } from './undo-cases.ts'
@@ -32,11 +34,13 @@ after(() => Promise.all([shared.ui.stop(), shared.standalone.stop()]))
 frameCases(() => shared)
 treeCases(() => shared)
 editCases(() => shared)
+subtreeCases(() => shared)
 historyCases(() => shared)
 undoCases(() => shared)
 sessionCases(() => shared)
 backupCases(() => shared)
 ensembleCases(() => shared)
+serverCases(() => shared)
 autopilotCases(() => shared)
 partitionCases(() => shared)
 lockCases(() => shared)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
-import { type Browser, chromium, type Page } from 'playwright-core'
+import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
 import type { Standalone } from './console-servers.ts'
 
 export { startStandalone } from './console-servers.ts'
@@ -16,7 +16,10 @@ export interface Shared {
 
 export type Theme = 'light' | 'dark'
 
-export interface OpenOptions {
+export interface OpenOptions extends Pick<
+  BrowserContextOptions,
+  'clientCertificates' | 'ignoreHTTPSErrors'
+> {
   readonly theme?: Theme
   readonly width?: number
   readonly height?: number
@@ -54,8 +57,9 @@ export class ConsoleBrowser {
 
   /** Opens a page with its own storage, as a new user would. */
   async open(url: string, options: OpenOptions = {}): Promise<Page> {
-    const { theme = 'light', width = 1_280, height = 860 } = options
+    const { theme = 'light', width = 1_280, height = 860, ...security } = options
     const page = await this.#browser.newPage({
+      ...security,
       colorScheme: theme,
       locale: 'en-US',
       reducedMotion: 'reduce',
@@ -69,7 +73,10 @@ export class ConsoleBrowser {
     })
     page.on('pageerror', (error) => this.#problems.push(`uncaught error: ${error.stack}`))
     page.on('request', (request) => {
-      if (new URL(request.url()).hostname !== new URL(url).hostname)
+      if (
+        !request.url().startsWith('blob:') &&
+        new URL(request.url()).hostname !== new URL(url).hostname
+      )
         this.#problems.push(`outside request: ${request.url()}`)
     })
     await page.goto(url)

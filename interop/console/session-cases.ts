@@ -11,6 +11,10 @@ export function sessionCases(shared: () => Shared): void {
     'a lock leads to the session of its holder, and to the cause of its end',
     withClient(shared, lockAndSession),
   )
+  test(
+    "sessions are found by address and path, and the console's own come last",
+    withClient(shared, search),
+  )
 }
 
 async function lockAndSession({ ui, standalone }: Shared, zk: ZooKeeper): Promise<void> {
@@ -43,4 +47,34 @@ async function lockAndSession({ ui, standalone }: Shared, zk: ZooKeeper): Promis
   await screenshot(page, 'sessions')
   await page.getByRole('link', { name: 'Locks' }).click()
   await holderRow.getByText('worker 2').waitFor()
+}
+
+async function search({ ui, standalone }: Shared, zk: ZooKeeper): Promise<void> {
+  // This opens the console's session before the client's.
+  const page = await ui.open(`${standalone.url}#/tree`)
+  await page.getByRole('heading', { name: 'Stat' }).waitFor()
+  await zk.create('/found/here', '', { ephemeral: true, createParents: true })
+  const id = `0x${zk.sessionId!.toString(16)}`
+  await page.getByRole('link', { name: 'Sessions' }).click()
+  const rows = page.getByRole('table', { name: 'Sessions' }).getByRole('row')
+  await rows.filter({ hasText: id }).waitFor()
+  assert.match(await rows.last().innerText(), /Console/)
+  await screenshot(page, 'sessions-console')
+
+  const address = await rows.filter({ hasText: id }).locator('code').innerText()
+  const find = async (text: string): Promise<void> => {
+    await page.getByRole('search').getByRole('textbox').fill(text)
+    await page.keyboard.press('Enter')
+  }
+  for (const text of [address, '/found']) {
+    await find('nobody')
+    await page.getByText('No session matches').waitFor()
+    await find(text)
+    await page.getByRole('heading', { name: '1 session' }).waitFor()
+    await rows.filter({ hasText: id }).waitFor()
+  }
+  await assertAccessible(page)
+  await screenshot(page, 'sessions-search')
+  await find(id)
+  await page.getByRole('table', { name: 'Ephemeral nodes' }).getByText('/found/here').waitFor()
 }

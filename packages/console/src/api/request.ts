@@ -6,7 +6,7 @@ import { authorization } from './credentials.ts'
 export interface RequestOptions {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly query?: Query | undefined
-  /** Sent as JSON. */
+  /** Sent as JSON, unless it is a `Blob`. */
   readonly body?: unknown
   readonly signal?: AbortSignal | undefined
   readonly timeoutMs?: number | undefined
@@ -70,13 +70,15 @@ async function send(
   const headers = new Headers({ 'x-requested-with': 'quorate-console' })
   const credentials = options.authorization ?? authorization.peek()
   if (credentials !== undefined) headers.set('authorization', credentials)
-  if (body !== undefined) headers.set('content-type', 'application/json')
+  const isFile = body instanceof Blob
+  if (body !== undefined)
+    headers.set('content-type', isFile ? 'application/octet-stream' : 'application/json')
   const pending = fetch(path + queryString(query), {
     method,
     headers,
     cache: 'no-store',
     signal: AbortSignal.any([timeout, signal].filter((each) => each !== undefined)),
-    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    ...(body === undefined ? {} : { body: isFile ? body : JSON.stringify(body) }),
   })
   const response = await orUnreachable(pending, options)
   const failure = response.ok ? undefined : parseJson(await orUnreachable(response.text(), options))

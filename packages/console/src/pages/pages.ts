@@ -22,4 +22,5 @@ export const pages: readonly PageEntry[] = [
   { path: 'traffic', title: 'Traffic', icon: 'pulse', load: async () => (await import('./traffic/traffic-page.tsx')).TrafficPage },
   { path: 'usage', title: 'Usage', icon: 'blocks', load: async () => (await import('./usage/usage-page.tsx')).UsagePage },
   { path: 'access', title: 'Access', icon: 'key', load: async () => (await import('./access/access-page.tsx')).AccessPage },
+  { path: 'servers', title: 'Servers', icon: 'server', load: async () => (await import('./servers/servers-page.tsx')).ServersPage },
 ]

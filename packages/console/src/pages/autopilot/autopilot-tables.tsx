@@ -1,14 +1,32 @@
 import type { AutopilotDecision, AutopilotMember } from '@quorate/admin/contract'
+import { ensemble } from '../../api/ensemble.ts'
+import { href } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'
 import { Decisions } from '../../components/decisions.tsx'
 import { Empty } from '../../components/states.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { UserText } from '../../components/user-text.tsx'
 import { formatDuration, unknownValue } from '../../format/format.ts'
 import { serverName } from '../../format/roles.ts'
 import { decisionLook } from './autopilot-looks.ts'
 
 const memberColumns: readonly Column<AutopilotMember>[] = [
-  { title: 'Server', cell: ({ id }) => <strong class="nowrap">{serverName(id)}</strong> },
+  {
+    title: 'Server',
+    cell: ({ id }) => (
+      <a href={href('servers', { id })}>
+        <strong class="nowrap">{serverName(id)}</strong>
+      </a>
+    ),
+  },
+  {
+    title: 'Host',
+    cell: ({ id }) => (
+      <code>
+        <UserText text={hostOf(id) ?? unknownValue} />
+      </code>
+    ),
+  },
   {
     title: 'Type',
     cell: ({ isVoter, state }) => (
@@ -23,6 +41,12 @@ const memberColumns: readonly Column<AutopilotMember>[] = [
   },
   { title: 'Health', cell: (member) => <Health member={member} /> },
 ]
+
+/** Undefined for a server that is no longer a member. */
+function hostOf(serverId: number | null): string | undefined {
+  const member = ensemble.value.data?.members.find(({ id }) => id === serverId)
+  return member?.address ?? member?.clientAddress ?? undefined
+}
 
 export function MemberTable({ members }: { readonly members: readonly AutopilotMember[] }) {
   return <Table label="Members" columns={memberColumns} rows={members} rowKey={({ id }) => id} />
@@ -48,6 +72,10 @@ export function DecisionList({ decisions }: { readonly decisions: readonly Autop
       </Empty>
     )
   }
-  const shown = decisions.map((decision) => ({ ...decision, ...decisionLook(decision) }))
+  const shown = decisions.map((decision) => {
+    const host = hostOf(decision.serverId)
+    const reason = host === undefined ? decision.reason : `${host}: ${decision.reason}`
+    return { ...decision, ...decisionLook(decision), reason }
+  })
   return <Decisions decisions={shown} />
 }

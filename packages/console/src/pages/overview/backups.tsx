@@ -20,6 +20,7 @@ import {
   formatDuration,
   unknownValue,
 } from '../../format/format.ts'
+import { BackupList } from './backup-list.tsx'
 
 const refreshMs = 3_000
 /** The request lasts until the backup is verified. */
@@ -28,17 +29,20 @@ const timeoutMs = 3_600_000
 export function BackupCard() {
   const resource = useResource<Backups>('v1/backups', { refreshMs })
   const [isOpen, setOpen] = useState(false)
+  const [isListed, setListed] = useState(false)
   const { data, reload } = resource
   const actions = data?.schedule && (
     <>
       {data.isRunning && <Badge tone="info">Running</Badge>}
       {data.isOverdue && <Badge tone="danger">Overdue</Badge>}
+      <Button onClick={() => setListed(true)}>Restorable times</Button>
       {mayAdminister.value && <Button onClick={() => setOpen(true)}>Take a backup</Button>}
     </>
   )
   return (
     <Card title="Backups" actions={actions}>
       <Loaded resource={resource}>{(backups) => <Summary backups={backups} />}</Loaded>
+      {isListed && <BackupList onClose={() => setListed(false)} />}
       {isOpen && <BackupDialog reload={reload} onClose={() => setOpen(false)} />}
     </Card>
   )

@@ -1,6 +1,7 @@
 import type { Ensemble, EnsembleMember, MemberLoad } from '@quorate/admin/contract'
 import { consoleLink } from '../../api/consoles.ts'
 import { mayAdminister } from '../../api/identity.ts'
+import { href } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'
 import { RoleBadge } from '../../components/role-badge.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -82,7 +83,11 @@ function MemberName({ member, isStandalone }: MemberNameProps) {
         </a>
       )}
       {member.isSelf && !isStandalone && <span class="member-detail"> (this one)</span>}
-      <p class="member-detail mono">{member.address ?? member.clientAddress}</p>
+      <p class="member-detail mono">
+        <a href={href('servers', { id: member.id })} title="Show the details of this server">
+          {member.address ?? member.clientAddress ?? 'Details'}
+        </a>
+      </p>
     </div>
   )
 }

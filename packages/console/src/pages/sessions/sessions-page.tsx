@@ -3,12 +3,13 @@ import type { Session, SessionPage } from '@quorate/admin/contract'
 import { useState } from 'preact/hooks'
 import { useResource } from '../../api/use-resource.ts'
 import { href, navigate, route } from '../../app/router.ts'
+import { Badge } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import { Card } from '../../components/card.tsx'
 import { Page } from '../../components/page.tsx'
 import { pageButtons } from '../../components/page-buttons.tsx'
 import { Segmented } from '../../components/segmented.tsx'
-import { Empty, Loaded } from '../../components/states.tsx'
+import { Empty, Loaded, Notice } from '../../components/states.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { SessionLink, UserText } from '../../components/user-text.tsx'
 import {
@@ -22,6 +23,13 @@ import { SessionView } from './session-view.tsx'
 import { causeNames, ServerLink, StateBadge, UnaskedNotice } from './session-words.tsx'
 
 const refreshMs = 2_000
+/** A search reads all sessions, or a subtree. */
+const searchRefreshMs = 15_000
+
+const nothingFound = {
+  empty: 'No session matches',
+  hint: 'A path finds the live sessions with an ephemeral node at or below it. Only an administrator can search for users.',
+}
 
 const lists = [
   {
@@ -58,7 +66,15 @@ function commonColumns({ sessions, unaskedServerIds }: SessionPage): readonly Co
       cell: (session) => <StateBadge {...{ session, unaskedServerIds }} />,
     },
     { title: 'Server', cell: ({ serverId }) => <ServerLink id={serverId} /> },
-    { title: 'Client', cell: ({ clientAddress }) => <code>{clientAddress ?? unknownValue}</code> },
+    {
+      title: 'Client',
+      cell: ({ clientAddress, isConsole }) => (
+        <>
+          <code>{clientAddress ?? unknownValue}</code>{' '}
+          {isConsole === true && <Badge>Console</Badge>}
+        </>
+      ),
+    },
     ...(sessions.some(({ user }) => user !== undefined) ? [userColumn] : []),
   ]
 }
@@ -87,63 +103,81 @@ export function SessionsPage() {
     )
   }
   const list = lists.find(({ value }) => value === query.get('state')) ?? lists[0]
+  const search = query.get('search') ?? ''
   return (
     <Page
       title="Sessions"
       description="The client sessions on all servers, and why recent ones ended."
-      actions={<FindSession />}
+      actions={<FindSession key={search} state={list.value} search={search} />}
     >
       <div>
         <Segmented
           label="Sessions to list"
           options={lists}
           value={list.value}
-          onChange={(state) => navigate('sessions', { state })}
+          onChange={(state) => navigate('sessions', { state, search: search || undefined })}
         />
       </div>
-      <SessionList key={list.value} list={list} />
+      <SessionList key={`${list.value} ${search}`} list={list} search={search} />
     </Page>
   )
 }
 
-function FindSession() {
-  const [typed, setTyped] = useState('')
+/** A whole ID opens its session. */
+function FindSession({ state, search }: { readonly state: string; readonly search: string }) {
+  const [typed, setTyped] = useState(search)
   const submit = (event: Event): void => {
     event.preventDefault()
-    const digits = typed.trim().toLowerCase().replace(/^0x/, '')
-    if (digits !== '') navigate('sessions', { id: `0x${digits}` })
+    const text = typed.trim()
+    const digits = /^(?:0x|(?=[\da-f]{12}))([\da-f]{1,16})$/i.exec(text)?.[1]
+    if (digits === undefined) navigate('sessions', { state, search: text || undefined })
+    else navigate('sessions', { id: `0x${digits.toLowerCase()}` })
   }
   return (
     <form class="row" role="search" onSubmit={submit}>
       <input
-        aria-label="Session ID"
-        placeholder="Find a session ID"
+        aria-label="Session ID, address, user or path"
+        placeholder="ID, address, user or path"
         size={26}
         spellcheck={false}
         value={typed}
         onInput={(event) => setTyped(event.currentTarget.value)}
       />
-      <Button type="submit" icon="search" label="Find the session" />
+      <Button type="submit" icon="search" label="Find sessions" />
     </form>
   )
 }
 
-function SessionList({ list }: { readonly list: (typeof lists)[number] }) {
+interface ListProps {
+  readonly list: (typeof lists)[number]
+  readonly search: string
+}
+
+function SessionList({ list, search }: ListProps) {
   const [cursors, setCursors] = useState<readonly string[]>([])
-  const query = { state: list.value, after: cursors.at(-1) }
-  const resource = useResource<SessionPage>('v1/sessions', { query, refreshMs })
+  const query = { state: list.value, search: search || undefined, after: cursors.at(-1) }
+  const resource = useResource<SessionPage>('v1/sessions', {
+    query,
+    refreshMs: search === '' ? refreshMs : searchRefreshMs,
+  })
+  const { empty, hint } = search === '' ? list : nothingFound
   const next = resource.data?.next ?? undefined
   const paging = pageButtons(cursors, next, setCursors)
   const total = resource.data?.total ?? 0
   return (
     <>
       <UnaskedNotice ids={resource.data?.unaskedServerIds} />
+      {resource.data?.isPartial === true && (
+        <Notice>
+          The search left out some nodes or sessions, because of their ACLs or their number.
+        </Notice>
+      )}
       <Card title={total > 0 && formatPlural(total, 'session')} actions={paging} isFlush>
         <Loaded resource={resource}>
           {(page) =>
             page.sessions.length === 0 ? (
-              <Empty icon="sessions" title={total > 0 ? 'No more sessions' : list.empty}>
-                {list.hint}
+              <Empty icon="sessions" title={total > 0 ? 'No more sessions' : empty}>
+                {hint}
               </Empty>
             ) : (
               <Table
@@ -152,7 +186,9 @@ function SessionList({ list }: { readonly list: (typeof lists)[number] }) {
                   ...commonColumns(page),
                   ...(list.value === 'live' ? liveColumns : endedColumns),
                 ]}
-                rows={page.sessions}
+                rows={page.sessions.toSorted(
+                  (a, b) => Number(a.isConsole ?? 0) - Number(b.isConsole ?? 0),
+                )}
                 rowKey={({ id }) => id}
               />
             )

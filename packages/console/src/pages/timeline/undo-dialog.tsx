@@ -7,10 +7,11 @@ import { useResource } from '../../api/use-resource.ts'
 import { Button } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
 import { Facts } from '../../components/facts.tsx'
+import { PreviewedNodes, Warnings } from '../../components/preview.tsx'
 import { Loaded, Notice } from '../../components/states.tsx'
 import { useWrite, WriteError } from '../../components/use-write.tsx'
 import { UserText } from '../../components/user-text.tsx'
-import { formatBytes, formatCount, formatDateTime, formatPlural } from '../../format/format.ts'
+import { formatBytes, formatDateTime, formatPlural } from '../../format/format.ts'
 
 const timeoutMs = 3_600_000
 
@@ -66,28 +67,27 @@ function Report(undo: Undo & { readonly isDone: boolean }) {
         {undo.isDone ? 'Restored' : 'This restores'} {formatPlural(undo.restored.count, 'node')}.
         Newer data is kept.
       </Notice>
-      <Nodes title="Collisions and other conflicts" {...undo.conflicts} />
-      <Nodes title="Ephemeral nodes whose owners must register again" {...undo.ephemerals} />
+      <PreviewedNodes title="Collisions and other conflicts" {...undo.conflicts} />
+      <PreviewedNodes
+        title="Ephemeral nodes whose owners must register again"
+        {...undo.ephemerals}
+      />
       {undo.lost.count > undo.forgotten.count && (
         <>
-          <Nodes title="Values that this server no longer has" {...undo.lost} />
+          <PreviewedNodes title="Values that this server no longer has" {...undo.lost} />
           <Advice lead="To search the other servers too, run" command={undo.command} />
         </>
       )}
       {undo.forgotten.count > 0 && (
         <>
-          <Nodes title="Values that were forgotten" {...undo.forgotten} />
+          <PreviewedNodes title="Values that were forgotten" {...undo.forgotten} />
           <Advice
             lead="A server's data directory still has forgotten values, until its logs are purged. On that machine, run"
             command={`${undo.command} --from DATADIR`}
           />
         </>
       )}
-      {undo.warnings.map((text) => (
-        <Notice key={text} tone="warning">
-          <UserText text={text} />
-        </Notice>
-      ))}
+      <Warnings texts={undo.warnings} />
     </>
   )
 }
@@ -100,24 +100,5 @@ function Advice({ lead, command }: { readonly lead: string; readonly command: st
         <UserText text={command} />
       </code>
     </p>
-  )
-}
-
-function Nodes({ title, count, first }: Undo['lost'] & { readonly title: string }) {
-  if (count === 0) return null
-  return (
-    <details open={count <= 5}>
-      <summary>
-        {title}: {formatCount(count)}
-      </summary>
-      <ul>
-        {first.map(({ path, note }) => (
-          <li key={path}>
-            <UserText text={note === undefined ? path : `${path} (${note})`} isPath />
-          </li>
-        ))}
-        {count > first.length && <li>and {formatCount(count - first.length)} more</li>}
-      </ul>
-    </details>
   )
 }

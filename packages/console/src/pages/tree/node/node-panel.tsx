@@ -16,7 +16,9 @@ import { AclCard } from '../acl/acl-card.tsx'
 import { HistoryTab } from '../history/history-tab.tsx'
 import { ancestorsOf, nameOf, parentOf } from '../paths.ts'
 import { setDraft } from '../value/drafts.ts'
+import { SubtreeActions } from '../subtree/subtree-actions.tsx'
 import { ValueCard } from '../value/value-card.tsx'
+import { ChildrenCard } from './children-card.tsx'
 import { CreateDialog } from './create-dialog.tsx'
 import { DeleteDialog } from './delete-dialog.tsx'
 
@@ -50,7 +52,15 @@ export function NodePanel(props: NodePanelProps) {
           ))}
           <UserText text={nameOf(path)} />
         </h2>
-        {!isReadOnly.value && <NodeActions {...props} />}
+        <div class="row">
+          {resource.data?.stat.ephemeralOwner === null && (
+            <SubtreeActions
+              path={path}
+              onImported={(root) => props.onChanged(parentOf(root), root)}
+            />
+          )}
+          {!isReadOnly.value && <NodeActions {...props} />}
+        </div>
       </div>
       <Tabs label="Views of the node" tabs={tabs} value={tab} onChange={showTab}>
         {tab === 'details' ? (
@@ -75,6 +85,7 @@ function Details({ path, resource }: NodePanelProps) {
     resource.reload()
     aclOnly.reload()
   }
+  const children = node && node.stat.numChildren > 0 && <ChildrenCard node={node} />
   return (
     <>
       {node === undefined && (
@@ -91,7 +102,9 @@ function Details({ path, resource }: NodePanelProps) {
           )}
         </Card>
       )}
+      {node?.stat.dataLength === 0 && children}
       {!isLoading && <ValueCard path={path} node={node} reload={reload} />}
+      {node?.stat.dataLength !== 0 && children}
       {node && <StatCard stat={node.stat} />}
       <AclCard current={node ?? aclOnly.data} reload={reload} />
     </>

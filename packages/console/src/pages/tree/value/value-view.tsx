@@ -1,7 +1,8 @@
 import { useMemo, useState } from 'preact/hooks'
 import { Button } from '../../../components/button.tsx'
-import { UserText } from '../../../components/user-text.tsx'
+import { highlighted } from './highlighted.tsx'
 import { indentJson } from './json-text.ts'
+import { languageOf } from './language.ts'
 import { type Format, hexDump, textOf } from './value-text.ts'
 
 const shownAtFirst = 16_384
@@ -27,12 +28,10 @@ export function ValueView({ label, bytes, format }: ValueViewProps) {
   }, [bytes, format])
   const content = useMemo(
     () =>
-      text === undefined ? (
-        hexDump(bytes.subarray(0, limit))
-      ) : (
-        <UserText text={text.slice(0, limit)} isMultiline />
-      ),
-    [bytes, text, limit],
+      text === undefined
+        ? hexDump(bytes.subarray(0, limit))
+        : highlighted(text.slice(0, limit), format === 'json' ? 'json' : languageOf(text)),
+    [bytes, text, format, limit],
   )
   return (
     <>
