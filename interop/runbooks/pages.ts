@@ -12,6 +12,17 @@ const exemptions = [
     reason: "It needs npm's registry. long/debian builds the package and installs it.",
   },
   {
+    page: 'deploy',
+    pattern: /^firewall-cmd /,
+    reason:
+      'It needs firewalld and D-Bus. The site has the same rule for the peer ports in nftables.',
+  },
+  {
+    page: 'certificates',
+    pattern: /users revoke/,
+    reason: 'interop/access revokes certificates with running clients.',
+  },
+  {
     page: 'backup',
     pattern: /s3:\/\//,
     reason: 'It needs an object store. interop/disaster runs it.',
@@ -30,7 +41,11 @@ const exemptions = [
   },
 ] as const
 
-const paths = [...filesBelow('docs/operations', '.md'), 'docs/security/access.md']
+const paths = [
+  ...filesBelow('docs/operations', '.md'),
+  'docs/security/access.md',
+  'docs/security/certificates.md',
+]
 const blocks = paths.flatMap(codeBlocksOf).map((it) => ({ ...it, page: basename(it.page, '.md') }))
 const untaken = new Set(blocks.filter(({ kind }) => kind !== 'ini'))
 const unvisited = new Set(paths.map((path) => basename(path, '.md')))

@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/operations and docs/security/access.md as written, one page after another, on one ensemble that follows the
+ * Runs the commands of docs/operations and two pages of docs/security as written, one page after another, on one ensemble that follows the
  * production checklist. Its applications start first and keep running. The scripts in this file are the steps that the pages give in prose.
  * Needs root, for the namespaces of the site.
  */
@@ -199,6 +199,18 @@ step('admin-server.md, console.md and monitor.md show the ensemble', async () =>
   assert.match(await site.run(scrape), /^quorate_failure_tolerance\S* 1/m)
 })
 
+step('console.md admits a stored user with a certificate for a browser', async () => {
+  const [, password] = /password (\w+)/.exec(await site.run(block('console', '--browser')))!
+  const whoami = `curl --cacert ~/quorate/ca.pem --cert-type P12 --cert ~/quorate/client-ann.p12:${password} -u "ann:$(cat ann.password)" https://zk1:8080/v1/whoami`
+  assert.match(await site.run(whoami), /"user".*"ann"/)
+})
+
+step('certificates.md renews the certificates without a restart', async () => {
+  await site.run(`rm ~/quorate/server-zk?.pem\n${block('certificates', 'quorate certificates')}`)
+  const event = inline('certificates', 'TLS_CERTIFICATE_RELOADED')
+  await until(() => voters.every((host) => site.journal(host).includes(event)))
+})
+
 step('diagnose.md explains an expired session', async () => {
   const client = await site.start(`${application} quorate shell --server zk1:2281 --timeout 1000`)
   client.write('create -e /jobs/owner\nstat /jobs/owner\n')
@@ -241,6 +253,13 @@ step('rolling-restart.md drains a server and transfers the leadership', async ()
   assert.match(await awaitHealthy(), /zk2:2281 +leader/)
 })
 
+step('rolling-restart.md stops and starts the whole ensemble', async () => {
+  await restartWith(
+    block('rolling-restart', 'systemctl stop'),
+    block('rolling-restart', 'systemctl start'),
+  )
+})
+
 step('failures.md shows a lost leader, and membership.md replaces its disk', async () => {
   await site.run('systemctl kill --signal KILL quorate; rm -r /var/lib/quorate', 'zk2')
   await administer('quorate set /app elected')
@@ -250,13 +269,24 @@ step('failures.md shows a lost leader, and membership.md replaces its disk', asy
   assert.match(await awaitHealthy(), /^4 +zk2:2281 +follower/m)
 })
 
-step('membership.md adds and removes a server', async () => {
+step('membership.md adds a server, changes its address, and removes it', async () => {
   const deploy = block('deploy', 'quorate certificates').replaceAll('zk1 zk2 zk3', 'zk4')
   await site.run(deploy.replace('quorate.bootstrap=true\n', '') + awaitReady('zk4'))
   assert.match(await administer('quorate get /app/value --server zk4:2281'), /^kept/)
   const [locally] = block('membership', 'quorate leave').split('\n')
-  assert.match(await site.run(locally!, 'zk4'), /zk4.* has left/)
-  await site.run('while systemctl is-active quorate; do sleep 0.2; done', 'zk4')
+  const leave = async (): Promise<void> => {
+    assert.match(await site.run(locally!, 'zk4'), /zk4.* has left/)
+    await site.run('while systemctl is-active quorate; do sleep 0.2; done', 'zk4')
+  }
+  await leave()
+  await site.run(
+    `mkdir old; mv /var/lib/quorate/* old
+    sed -i 's/^quorate.advertise=zk4$/&:2889:3889/' ${config}; systemctl start quorate`,
+    'zk4',
+  )
+  await site.run(awaitReady('zk4'))
+  assert.match(await administer('quorate get /zookeeper/config'), /zk4:2889:3889/)
+  await leave()
 })
 
 step('backup.md takes backups and undoes a mistake', async () => {
