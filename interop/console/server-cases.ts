@@ -34,7 +34,10 @@ async function differences({ ui }: Shared): Promise<void> {
   const port = await freePort()
   for (const [member, settings] of [
     [first, { 'admin.enableServer': 'true', 'admin.serverPort': String(port) }],
-    [second, { maxClientCnxns: '7', 'quorate.zone': 'b', '<b>typo</b>': '1' }],
+    [
+      second,
+      { maxClientCnxns: '7', 'quorate.zone': 'b', typo: '1', ensembleAuthName: '<b>shop</b>' },
+    ],
   ] as const) {
     await member.stop()
     for (const [key, value] of Object.entries(settings)) member.configure(key, value)
@@ -47,10 +50,11 @@ async function differences({ ui }: Shared): Promise<void> {
   const table = page.getByRole('table', { name: 'Differences' })
   await table.getByRole('row', { name: /^version.*Quorate.*Server 3: ZooKeeper 3\./ }).waitFor()
   await table.getByRole('row', { name: /^maxClientCnxns.*Server 2: 7/ }).waitFor()
+  await table.getByText('<b>shop</b>').waitFor()
   const names = await table.locator('code').allInnerTexts()
   assert.deepEqual(
     names.filter((name) => !/admin/.test(name)),
-    ['version', 'maxClientCnxns'],
+    ['version', 'maxClientCnxns', 'ensembleAuthName'],
   )
   await page.getByText('Servers 3, 4 did not report any settings.').waitFor()
   await assertAccessible(page)
@@ -67,7 +71,7 @@ async function differences({ ui }: Shared): Promise<void> {
     new RegExp(`typo|${digestId('admin:secret').slice(6, 20).replaceAll('+', '.')}`),
   )
   await signIn(page, 'admin', 'secret')
-  await page.getByRole('table', { name: 'Warnings' }).getByText('<b>typo</b>').waitFor()
+  await page.getByRole('table', { name: 'Warnings' }).getByText('typo').waitFor()
   await assertAccessible(page)
   await screenshot(page, 'server')
   await assertFitsNarrowWindow(page, 'server')
