@@ -60,7 +60,8 @@ export function ServerView({
   const differing = new Set(differences.map(({ name }) => name))
   const versionText = (
     <>
-      <UserText text={version ?? unknownValue} /> {differing.has('version') && <Differs />}
+      <UserText text={version ?? unknownValue} />{' '}
+      {version !== null && differing.has('version') && <Differs />}
     </>
   )
   return (
