@@ -275,7 +275,7 @@ async function openNamespace(namespace: string) {
 describe('under an alias', () => {
   test('a new release is named after the alias, and two aliases select different pods', async () => {
     const { helm, list } = await openNamespace('aliases')
-    const parent = parentChart(chartDirectory, ['zookeeper', 'locks'])
+    const parent = parentChart(chartDirectory, ['zooKeeper', 'locks'])
     for (const verb of ['install', 'upgrade']) await helm(verb, parent)
     assert.deepEqual(await list('statefulsets'), ['shop-locks', 'shop-zookeeper'])
     const path = '/api/v1/namespaces/aliases/services/shop-locks'
@@ -294,6 +294,11 @@ describe('under an alias', () => {
     await helm('uninstall')
     await helm('install', parent, '--set=zookeeper.replicas=0')
     assert.deepEqual(await list('statefulsets'), ['shop-quorate'])
+
+    const both = parentChart(chartDirectory, ['zookeeper', 'locks'])
+    await assert.rejects(helm('upgrade', both, '--set=zookeeper.replicas=0'), /would both be named/)
+    await helm('upgrade', both, '--set=zookeeper.replicas=0,locks.nameOverride=locks')
+    assert.deepEqual(await list('statefulsets'), ['shop-locks', 'shop-quorate'])
   })
 })
 

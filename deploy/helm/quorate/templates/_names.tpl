@@ -6,7 +6,7 @@ always with fullnameOverride, because a selector cannot change.
 */}}
 {{- define "quorate.shortName" -}}
 {{- if not .Values.nameOverride -}}
-  {{- $name := ternary "quorate" .Chart.Name (not (empty .Values.fullnameOverride)) -}}
+  {{- $name := ternary "quorate" (.Chart.Name | lower | replace "_" "-") (not (empty .Values.fullnameOverride)) -}}
   {{- if and (ne $name "quorate") (not (include "quorate.existsAs" (list . $name))) (include "quorate.existsAs" (list . "quorate")) -}}
     {{- $name = "quorate" -}}
   {{- end -}}
@@ -34,8 +34,15 @@ always with fullnameOverride, because a selector cannot change.
 {{- $default := include "quorate.defaultName" (list . (include "quorate.shortName" .)) -}}
 {{- $name := default $default .Values.fullnameOverride -}}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,40}[a-z0-9])?$" $name) -}}
-{{- fail (printf "The name %q must start with a letter and have at most 42 lowercase letters, digits and hyphens. Choose another release name, or set fullnameOverride." $name) -}}
+{{- fail (printf "The name %q must start with a letter and have at most 42 lowercase letters, digits and hyphens. Choose another release name or alias, or set nameOverride or fullnameOverride." $name) -}}
 {{- end -}}
+{{- /* All charts of a release share .Release. */ -}}
+{{- $key := printf "quorate/%s" $name -}}
+{{- $owner := default .Chart.Name (get .Release $key) -}}
+{{- if ne $owner .Chart.Name -}}
+{{- fail (printf "The aliases %q and %q would both be named %q. Set nameOverride for each: \"quorate\" for one that a chart up to 0.8.0 installed, and another name for a new one." $owner .Chart.Name $name) -}}
+{{- end -}}
+{{- $_ := set .Release $key $owner -}}
 {{- $name -}}
 {{- end -}}
 

@@ -62,7 +62,8 @@ test('bad input is refused, and nothing is written', async () => {
   for (const [query, body, expected] of [
     ['path=/new', text.slice(0, -10), '400 IMPORT_FILE_INVALID'],
     ['path=/new', '', '400 IMPORT_FILE_INVALID'],
-    ['path=/new', gzipSync(Buffer.alloc(40 << 20, ' ')), '400 IMPORT_FILE_INVALID'],
+    ['path=/new', gzipSync(Buffer.alloc(40 << 20, ' ')), '413 TOO_LARGE'],
+    ['path=/new', gzipSync(text).subarray(0, -9), '400 IMPORT_FILE_INVALID'],
     ['path=/zookeeper/new', text, '400 IMPORT_FILE_INVALID'],
     ['path=/new', Buffer.alloc(33 << 20), '413 TOO_LARGE'],
     ['path=/new/child', text, '404 NO_NODE'],

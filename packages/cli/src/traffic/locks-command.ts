@@ -54,10 +54,12 @@ export const run: Command = defineCommand(
     if (isJson) output.line(printableJson(list))
     else if (list.locks.length === 0) messages.warn('No held lock was found.')
     else printLines(output, list.locks.flatMap(linesOf))
+    const found =
+      list.stoppedBy === 'results'
+        ? counted(list.locks.length, 'lock')
+        : counted(list.visitedCount, 'node')
     if (list.stoppedBy !== null)
-      messages.warn(
-        `Stopped after ${counted(list.visitedCount, 'node')}, so there may be more. Name a smaller subtree.`,
-      )
+      messages.warn(`Stopped after ${found}, so there may be more. Name a smaller subtree.`)
     if (list.deniedCount > 0)
       messages.warn(`Skipped ${counted(list.deniedCount, 'subtree')} that you may not read.`)
   },

@@ -4,6 +4,7 @@ import { formatTime } from '@quorate/data-tools/reporting'
 import { printableJson, printableText } from '@quorate/log'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
 import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
 import { ChrootPaths } from '../connection/chroot-paths.ts'
@@ -55,6 +56,11 @@ export const run: Command = defineCommand(syntax, async (options, messages, outp
   }
   const text = search.startsWith('/') ? new ChrootPaths(request).toServer(search) : search
   const all = await allPages(request, { state, ...(text !== '' && { search: text }) })
+  if (text !== '' && all.isPartial === undefined)
+    throw new DataToolError(
+      'ADMIN_REQUEST_UNSUPPORTED',
+      `${request.url.host} runs an earlier release, which cannot search sessions. Ask an upgraded server, or omit "${printableText(search)}".`,
+    )
   const sessions = all.sessions.toSorted(
     (a, b) => Number(a.isConsole ?? 0) - Number(b.isConsole ?? 0),
   )

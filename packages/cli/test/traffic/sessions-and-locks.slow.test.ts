@@ -6,7 +6,10 @@ import { until } from '../../../../harness/wait.ts'
 import { quorate } from '../../src/commands.ts'
 import { runTool } from '../tool-run.ts'
 
-const ensemble = await startEnsemble(3, { admin: true })
+const ensemble = await startEnsemble(3, {
+  admin: true,
+  settings: { 'quorate.partitions': '/services/*' },
+})
 after(() => ensemble[Symbol.asyncDispose]())
 const [asked, other] = ensemble.members
 const holder = await other.client()

@@ -158,6 +158,8 @@ export interface LearnerTerm {
   readonly isLeaderBefore35: boolean
   /** Whether the leader can prepare the writes of ClickHouse Keeper. Default false. */
   readonly hasKeeperWrites?: boolean
+  /** Whether the leader bounds the transaction of a multi that exceeds `jute.maxbuffer`. Default false. */
+  readonly hasLongMultis?: boolean
 }
 
 export type Term = LeaderTerm | LearnerTerm

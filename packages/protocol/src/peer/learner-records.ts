@@ -76,6 +76,8 @@ export const PeerCapability = {
   slicedEnds: 1_048_576,
   /** The follower accepts COMMITOFFER, and passes transactions on to no other server. */
   earlyCommits: 2_097_152,
+  /** The leader bounds the transaction of a multi that exceeds `jute.maxbuffer`. An observer master passes the bit on. */
+  longMultis: 4_194_304,
   /** In a notification: the sender has been in sync with a leader. */
   hasData: 16_777_216,
   /** In a notification: the sender's data is damaged, and it waits for a repair. */

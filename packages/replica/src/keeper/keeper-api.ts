@@ -54,11 +54,11 @@ export class KeeperApi {
 
   /** The error of a write that this server or its leader would not understand, or Ok. */
   writeError(type: number, reader: JuteReader, capabilities = 0): number {
-    const isKnownToLeader = this.#parts.host.authority.lacksKeeperWrites !== true
+    const { authority } = this.#parts.host
+    const isLong = type === OpCode.multi && reader.remaining > this.#parts.options.juteMaxBuffer
+    if (isLong && authority.lacksLongMultis === true) return ErrorCode.BadArguments
+    const isKnownToLeader = authority.lacksKeeperWrites !== true
     if (this.#isOn && isKnownToLeader) return ErrorCode.Ok
-    // An Apache ZooKeeper leader does not bound the transaction, which its followers could then fail to read.
-    if (!isKnownToLeader && reader.remaining > this.#parts.options.juteMaxBuffer)
-      return ErrorCode.BadArguments
     if (!this.#includes(type, reader, isKeeperWrite)) return ErrorCode.Ok
     if (!this.#isOn && this.#includes(type, reader, (it) => needsKeeperApi(it, capabilities)))
       return ErrorCode.MarshallingError

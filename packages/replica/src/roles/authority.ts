@@ -24,6 +24,8 @@ export interface Authority {
   readonly preparesWrites?: boolean
   /** Whether the leader is Apache ZooKeeper, or a release that does not know the writes of ClickHouse Keeper. Default false. */
   readonly lacksKeeperWrites?: boolean
+  /** Whether the leader would log a multi above `jute.maxbuffer` even if ZooKeeper could not read the transaction. Default false. */
+  readonly lacksLongMultis?: boolean
   /** Whether a write may be delivered before a preceding sync or linearizable read is confirmed. */
   readonly canWritesPassBarriers: boolean
   /**

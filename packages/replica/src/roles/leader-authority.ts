@@ -65,7 +65,9 @@ export interface LeaderParts extends AuthorityParts {
   readonly isStandalone: boolean
 }
 
-type Leading = Required<Omit<Authority, 'isDiskFull' | 'lacksKeeperWrites' | 'fencesEarlierLinks'>>
+type Leading = Required<
+  Omit<Authority, 'isDiskFull' | 'lacksKeeperWrites' | 'lacksLongMultis' | 'fencesEarlierLinks'>
+>
 
 export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineListener {
   readonly isReadOnly = false

@@ -112,6 +112,10 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
     return makeZxid(this.#term.epoch, 0)
   }
 
+  get lacksLongMultis(): boolean {
+    return this.#term.hasLongMultis !== true
+  }
+
   get lacksKeeperWrites(): boolean {
     return this.#term.hasKeeperWrites !== true
   }

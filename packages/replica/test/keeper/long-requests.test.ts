@@ -11,6 +11,7 @@ import {
 import * as fc from 'fast-check'
 import { batchBytesMax, batchOperationsMax, LongRequests } from '../../src/keeper/long-requests.ts'
 import { create, createFrame, exists, joined, type TestClient } from '../replica-fixture.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 import { askMulti, multiReadRecord, readFlags, sample } from './keeper-fixture.ts'
 
 const juteMaxBuffer = 256
@@ -62,6 +63,20 @@ test('a multi fails as a whole if only its transaction would exceed twice jute.m
   const errors = askMulti(client, rows(7, 17)).map((result) => 'err' in result && result.err)
   assert.ok(errors.includes(ErrorCode.BadArguments))
   assert.equal(exists(client, '/row0').err, ErrorCode.NoNode)
+})
+
+test('a follower forwards a long multi only to a leader that bounds it', () => {
+  for (const hasLongMultis of [false, true]) {
+    const world = new EnginelessEnsemble({ keeperApi: true, juteMaxBuffer })
+    const follower = world.servers[1]
+    follower.suspend()
+    world.rejoin(follower, { hasKeeperWrites: true, hasLongMultis })
+    const client = follower.connectedClient()
+    readFlags(client)
+    const { err } = client.ask(OpCode.multi, multiRequest, rows(6))
+    assert.equal(err, hasLongMultis ? ErrorCode.Ok : ErrorCode.BadArguments)
+    assert.equal(client.ask(OpCode.multi, multiRequest, rows(1)).err, ErrorCode.Ok)
+  }
 })
 
 const refused: Record<string, (client: TestClient) => Uint8Array> = {

@@ -205,9 +205,10 @@ export class Preparer {
     this.#begin()
     const start = writer.position
     this.#writeHeader(OpCode.multi, context, writer)
-    // Only with Keeper's API can a request exceed `jute.maxbuffer`.
-    const { keeperApi, juteMaxBuffer } = this.#options
-    const endMax = keeperApi === true ? start + txnBytesMax(juteMaxBuffer) - digestBytes : Infinity
+    // Only ClickHouse can send so long a request, through any member that has Keeper's API.
+    const { juteMaxBuffer } = this.#options
+    const isLong = reader.remaining > juteMaxBuffer
+    const endMax = isLong ? start + txnBytesMax(juteMaxBuffer) - digestBytes : Infinity
     let leftCount = count
     const failure = this.#prepareSubOps(count, writer, () => {
       const err = this.#prepareSubOp(reader, context, writer)

@@ -89,7 +89,7 @@ export const sessionPageSchema = z.object({
   isPartial: z
     .boolean()
     .optional()
-    .describe('True if a search could not cover all sessions or nodes.'),
+    .describe('Present after a search. True if it could not cover all sessions or nodes.'),
   unaskedServerIds,
 })
 export type SessionPage = z.infer<typeof sessionPageSchema>

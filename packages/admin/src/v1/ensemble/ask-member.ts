@@ -25,7 +25,6 @@ const sessionSchema = z.object({
   user: z.string().optional(),
   timeoutMs: z.number(),
   isLocal: z.boolean(),
-  isConsole: z.boolean().optional(),
   silentMs: z.number(),
   watchCount: z.number(),
 })

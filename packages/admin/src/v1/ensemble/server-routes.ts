@@ -6,7 +6,7 @@ import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { type ServerEntry, type ServerProfile, serversSchema } from '../contract/servers.ts'
 import { askMember } from './ask-member.ts'
 import { isUnreachable, memberIdsOf, MemberPoll } from './member-poll.ts'
-import { MemberProbes } from './member-probes.ts'
+import { MemberProbes, type ProbeResult } from './member-probes.ts'
 import { differencesOf } from './server-differences.ts'
 
 /** A profile that is older does not describe a running server. */
@@ -35,7 +35,7 @@ export function registerServers(app: AdminApp, context: AdminContext): void {
     ])
     const servers = memberIdsOf(operations).map((id): ServerEntry => {
       const answer = id === serverId ? own : (profiles.resultOf(id, ageMsMax) ?? 'silent')
-      if (typeof answer === 'string') return withoutProfile(id, probes.resultOf(id)?.version)
+      if (typeof answer === 'string') return withoutProfile(id, probes.resultOf(id))
       // A warning can name clients and paths.
       const warnings = requireUser(request).isAdministrator ? answer.warnings : null
       return {
@@ -53,10 +53,12 @@ function profileOf(operations: ServerOperations, id: number): Promise<ServerProf
   return askMember(operations, id, { type: 'profile' })
 }
 
-/** @param announced the version in its answer to `srvr` */
-function withoutProfile(id: number, announced: string | undefined): ServerEntry {
-  if (announced === undefined)
-    return { id, version: null, profile: null, problem: 'This server does not answer.' }
+function withoutProfile(id: number, probe: ProbeResult | undefined): ServerEntry {
+  const announced = probe?.version
+  if (announced === undefined) {
+    const reason = probe?.role === 'unknown' ? probe.problem : undefined
+    return { id, version: null, profile: null, problem: reason ?? 'This server does not answer.' }
+  }
   const own = /quorate[- ]([^\s,]+)/.exec(announced)?.[1]
   const version = own === undefined ? `ZooKeeper ${announced.split('-', 1)[0]}` : `Quorate ${own}`
   const problem = `This server runs ${version}, and has not reported more. That needs Quorate 0.9.0 or later, and a link to its quorum port.`

@@ -26,11 +26,11 @@ export interface JobLimit {
 }
 
 /** How much a job may hold within the memory budget, or undefined if not even its thread fits. */
-export function jobLimitOf(context: AdminContext, writes: boolean): JobLimit | undefined {
+export function jobLimitOf(context: AdminContext, isPreview: boolean): JobLimit | undefined {
   const { loadBytes } = context.requireOperations().memory!.pressure.budget
   const usedBytes = processMemory.read().residentBytes
   // A preview leaves a margin, so that the job that follows it fits too.
-  const shareBytes = (loadBytes - usedBytes - (writes ? 1 : 2) * threadBytes) / 2
+  const shareBytes = (loadBytes - usedBytes - (isPreview ? 2 : 1) * threadBytes) / 2
   if (shareBytes <= 0) return undefined
   return { nodeCount: shareBytes / nodeBytes, valueBytes: shareBytes / valueFactor }
 }

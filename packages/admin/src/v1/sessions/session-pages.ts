@@ -88,5 +88,6 @@ export function endedPage(
     total: all.length,
     sessions: rest.slice(0, limit).map((ended) => endedSessionView(diagnosis, ended)),
     next: rest.length > limit ? String(rest[limit - 1]!.ordinal) : null,
+    ...(filter && { isPartial: filter.isPartial }),
   }
 }

@@ -51,7 +51,8 @@ export function liveSessionView(
     serverId: open?.serverId ?? null,
     clientAddress: last?.address ?? null,
     user: last?.user,
-    ...(open?.isConsole === true && { isConsole: true }),
+    // Only a connection within the server's process has no port.
+    ...(last?.address.endsWith(':0') === true && { isConsole: true }),
     lastContactAt: last === undefined ? null : wallTimeOf(last.lastContactMs),
     ephemeralCount: tree.znodes.ephemeralCountOf(id),
     watchCount: open?.watchCount ?? null,

@@ -66,7 +66,7 @@ export function registerSubtrees(
     requireGrants(request, query.path)
     const command = `quorate export ${shellWord(query.path)}`
     const { file, nodeCount, warnings } = await queued(reply, async (displaced) => {
-      const job: ExportJob = { ...query, ...limitsOf(context, false, command) }
+      const job: ExportJob = { ...query, ...limitsOf(context, false, command), writes: false }
       const answer = await runInThread<Exported>({ context, reply, displaced, script }, job)
       if ('code' in answer) throw errorOf(answer, command)
       return answer
@@ -92,10 +92,10 @@ export function registerSubtrees(
       const isAuthenticated = (digest ?? certificateName) !== undefined
       const command = `quorate import FILE --to ${shellWord(query.path)}`
       return queued(reply, async (displaced) => {
-        const limits = limitsOf(context, writes, command)
+        const limits = limitsOf(context, !writes, command)
         const file = await bodyOf(request.raw, limits.bytesMax, displaced)
         if (file === undefined) throw tooLarge(command)
-        const job: ImportJob = { ...query, ...limits, file, isAuthenticated }
+        const job: ImportJob = { ...query, ...limits, writes, file, isAuthenticated }
         const answer = await runInThread<Import>({ context, reply, displaced, script }, job)
         if ('code' in answer) throw errorOf(answer, command)
         return answer
@@ -104,12 +104,12 @@ export function registerSubtrees(
   })
 }
 
-function limitsOf(context: AdminContext, writes: boolean, command: string) {
-  const limit = jobLimitOf(context, writes)
+function limitsOf(context: AdminContext, isPreview: boolean, command: string) {
+  const limit = jobLimitOf(context, isPreview)
   if (limit === undefined) throw tooLarge(command)
   // The file itself is held by both threads.
   const bytesMax = Math.floor(Math.min(subtreeBytesMax, limit.valueBytes / 2))
-  return { writes, bytesMax, nodeCountMax: limit.nodeCount }
+  return { bytesMax, nodeCountMax: limit.nodeCount }
 }
 
 /** @returns undefined if the body is too long. The rest of it is discarded. */
@@ -135,7 +135,7 @@ async function bodyOf(
 }
 
 function tooLarge(command: string): HttpError {
-  const message = `This subtree has more than 32 MiB, or does not fit in the server's memory budget. Nothing was changed. Run this with your connection options: ${command}`
+  const message = `Too little of the server's memory budget is free, or this subtree has more than 32 MiB. Nothing was changed. Run this with your connection options: ${command}`
   return treeError('TOO_LARGE', message, { command })
 }
 

@@ -6,6 +6,7 @@ import { noProgress, type Reporter } from '@quorate/data-tools/reporting'
 import {
   ExportContent,
   exportSubtree,
+  invalidFile,
   previewImport,
   SubtreeError,
   SubtreeImport,
@@ -83,11 +84,18 @@ async function importOf(zk: Client, job: ImportJob & JobSession): Promise<Import
   }
 }
 
+function unzipped(bytes: Buffer, bytesMax: number): Buffer {
+  if (bytes.toString('hex', 0, 2) !== '1f8b') return bytes
+  try {
+    return gunzipSync(bytes, { maxOutputLength: bytesMax })
+  } catch (cause) {
+    throw cause instanceof RangeError ? tooLarge() : invalidFile('the file', cause)
+  }
+}
+
 function contentOf({ file, bytesMax }: ImportJob): ExportContent {
-  let bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
+  const bytes = unzipped(Buffer.from(file.buffer, file.byteOffset, file.length), bytesMax)
   return new ExportContent('the file', function* chunks() {
-    if (bytes.toString('hex', 0, 2) === '1f8b')
-      bytes = gunzipSync(bytes, { maxOutputLength: bytesMax })
     for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes)
     yield Buffer.alloc(0)
   })

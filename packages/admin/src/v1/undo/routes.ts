@@ -42,7 +42,7 @@ async function undo(
 ): Promise<Undo> {
   const { path, toZxid, toTime, partial } = query
   const writes = reply.request.method === 'POST'
-  const limit = jobLimitOf(context, writes)
+  const limit = jobLimitOf(context, !writes)
   const command = commandOf(query)
   const message = `This undo does not fit in the server's memory budget. Nothing was changed. Run this with your connection options: ${command}`
   const tooLarge = new HttpError(413, 'UNDO_TOO_LARGE', message, { details: { command } })

@@ -32,6 +32,7 @@ import {
   includesExpiryGrace,
   includesHeartbeats,
   includesKeeperWrites,
+  includesLongMultis,
 } from '../network/features.ts'
 import { dataOf, hex, Message, type Welcome } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
@@ -282,6 +283,7 @@ export class Follower implements RoleActivity, ReceiverOwner {
       epoch,
       leaderId,
       hasKeeperWrites: includesKeeperWrites(features),
+      hasLongMultis: includesLongMultis(features),
       hasExpiryGrace: includesExpiryGrace(features),
       sendTouches: () => this.#answerPing(unrequestedPing, channel),
       packets: channel.packets,

@@ -14,6 +14,7 @@ import { Message } from '../network/messages.ts'
 
 export interface FollowingTermParts extends Pick<LearnerTerm, 'role' | 'epoch' | 'leaderId'> {
   readonly hasKeeperWrites: boolean
+  readonly hasLongMultis: boolean
   readonly hasExpiryGrace: boolean
   readonly packets: PacketChannel
   readonly backlog: BacklogExchange
@@ -30,6 +31,7 @@ export class FollowingTerm implements Required<Omit<LearnerTerm, 'hasChangedMast
   readonly fencesMoves = true
   readonly isLeaderBefore35 = false
   readonly hasKeeperWrites: boolean
+  readonly hasLongMultis: boolean
   readonly hasExpiryGrace: boolean
   readonly #packets: PacketChannel
   readonly #backlog: BacklogExchange
@@ -39,6 +41,7 @@ export class FollowingTerm implements Required<Omit<LearnerTerm, 'hasChangedMast
   constructor(parts: FollowingTermParts) {
     const { role, epoch, leaderId, packets, backlog, turnEnded } = parts
     this.hasKeeperWrites = parts.hasKeeperWrites
+    this.hasLongMultis = parts.hasLongMultis
     this.hasExpiryGrace = parts.hasExpiryGrace
     this.#sendTouches = parts.sendTouches
     this.role = role

@@ -11,12 +11,12 @@ const keeperWritesBit = 8
 const expiryGraceBit = 256
 /** Only in `join`. The election port has no preamble that would keep partitioned servers and others apart. */
 const partitionedBit = 512
+const longMultisBit = 1_024
 
 /** The features that this server offers. */
 export function featuresOf(options: EngineOptions): number {
-  return (
-    backlogsBit | keeperWritesBit | expiryGraceBit | (offersHeartbeats(options) ? heartbeatsBit : 0)
-  )
+  const heartbeats = offersHeartbeats(options) ? heartbeatsBit : 0
+  return backlogsBit | keeperWritesBit | longMultisBit | expiryGraceBit | heartbeats
 }
 
 export function joinFeaturesOf(options: EngineOptions, snapshots: SnapshotStore): number {
@@ -42,6 +42,10 @@ export function includesBacklogs(features: number): boolean {
 
 export function includesKeeperWrites(features: number): boolean {
   return (features & keeperWritesBit) !== 0
+}
+
+export function includesLongMultis(features: number): boolean {
+  return (features & longMultisBit) !== 0
 }
 
 export function includesExpiryGrace(features: number): boolean {

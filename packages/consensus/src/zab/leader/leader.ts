@@ -403,7 +403,8 @@ export class Leader implements HandlerOwner {
       PeerCapability.cumulative |
       PeerCapability.backlogs |
       PeerCapability.expiryGrace |
-      PeerCapability.keeperWrites
+      PeerCapability.keeperWrites |
+      PeerCapability.longMultis
     const optional = this.#parts.options.reconfigEnabled ? PeerCapability.reconfigurable : 0
     const files =
       this.#parts.ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0

@@ -415,6 +415,7 @@ export class Learner implements ChannelOwner {
         !this.#connection.isAtMaster || this.#epoch.leaderHas(PeerCapability.fencesMoves),
       isLeaderBefore35: this.#isLeaderBefore35,
       hasKeeperWrites: this.#epoch.leaderHas(PeerCapability.keeperWrites),
+      hasLongMultis: this.#epoch.leaderHas(PeerCapability.longMultis),
       hasExpiryGrace: this.#epoch.leaderHas(PeerCapability.expiryGrace),
       mayPing: this.#mayPing,
       servesObservers: this.#observerMaster !== undefined,

@@ -52,6 +52,7 @@ export class LearningTerm implements Required<LearnerTerm> {
   readonly fencesMoves: boolean
   readonly isLeaderBefore35: boolean
   readonly hasKeeperWrites: boolean
+  readonly hasLongMultis: boolean
   readonly hasExpiryGrace: boolean
   readonly backlog: BacklogExchange = new BacklogExchange()
   host: LearnerHost | undefined
@@ -73,6 +74,7 @@ export class LearningTerm implements Required<LearnerTerm> {
     this.fencesMoves = parts.fencesMoves
     this.isLeaderBefore35 = parts.isLeaderBefore35
     this.hasKeeperWrites = parts.hasKeeperWrites
+    this.hasLongMultis = parts.hasLongMultis
     this.hasExpiryGrace = parts.hasExpiryGrace
   }
 

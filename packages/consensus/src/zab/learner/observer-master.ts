@@ -183,7 +183,8 @@ export class ObserverMaster implements HandlerOwner {
       PeerCapability.fencesMoves |
       (term.hasExpiryGrace ? PeerCapability.expiryGrace : 0) |
       (term.hasConfirmedSync ? PeerCapability.confirmedSync : 0) |
-      (term.hasKeeperWrites ? PeerCapability.keeperWrites : 0)
+      (term.hasKeeperWrites ? PeerCapability.keeperWrites : 0) |
+      (term.hasLongMultis ? PeerCapability.longMultis : 0)
     this.#learners.sendLeaderInfo(handler, term.epoch, capabilities)
   }
 

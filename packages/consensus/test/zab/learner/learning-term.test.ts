@@ -69,6 +69,7 @@ function termOf(
     isLeaderBefore35: false,
     hasChangedMaster: false,
     hasKeeperWrites: false,
+    hasLongMultis: false,
     hasExpiryGrace: false,
     servesObservers,
     channel,

@@ -58,8 +58,6 @@ export interface ConnectedSession {
   readonly user?: string | undefined
   readonly timeoutMs: number
   readonly isLocal: boolean
-  /** Whether the admin server has opened it for a user of the console or the HTTP API. Missing up to 0.8.0. */
-  readonly isConsole?: boolean | undefined
   readonly silentMs: number
   readonly watchCount: number
 }
@@ -309,8 +307,7 @@ export class MemberReports {
         ? watchCountOf(held.totalCount, held.entries())
         : watchCountOf(tree.watches.watchCountOf(connection), tree.watches.watchesOf(connection))
       const silentMs = monotonicMs() - lastContactMs
-      const isConsole = connection.link.isInProcess === true
-      return { id: String(id), address, user, timeoutMs, isLocal, isConsole, silentMs, watchCount }
+      return { id: String(id), address, user, timeoutMs, isLocal, silentMs, watchCount }
     })
     return { sessions, localCount: open.filter((it) => it.session?.isLocal === true).length }
   }

@@ -36,7 +36,8 @@ type Existing = (typeof choices)[number]['value']
 
 export function ImportDialog({ path, isCopy, onImported, onClose }: ImportDialogProps) {
   const [chosen, setChosen] = useState<File>()
-  const [target, setTarget] = useState(isCopy ? `${path === '/' ? '/tree' : path}-copy` : '')
+  const [typed, setTyped] = useState(isCopy ? `${path === '/' ? '/tree' : path}-copy` : '')
+  const target = typed.replace(/(?<=.)\/$/, '')
   const [existing, setExisting] = useState<Existing>('skip')
   const [plan, setPlan] = useState<Plan>()
   const write = useWrite(() => {})
@@ -45,7 +46,7 @@ export function ImportDialog({ path, isCopy, onImported, onClose }: ImportDialog
     setChosen(file)
     const root = file && (await rootOf(file))
     if (root !== undefined)
-      setTarget(root === path || root === '/' ? path : childPath(path, nameOf(root)))
+      setTyped(root === path || root === '/' ? path : childPath(path, nameOf(root)))
   }
   const preview = async (): Promise<void> => {
     const source = isCopy ? await exportFile(path, true) : { file: chosen!, warnings: [] }
@@ -71,13 +72,13 @@ export function ImportDialog({ path, isCopy, onImported, onClose }: ImportDialog
         {!isCopy && <FileField isDisabled={write.isBusy} onChange={(file) => void choose(file)} />}
         <Field label="New path of the subtree" hint="Its parent must exist.">
           <input
-            value={target}
+            value={typed}
             required
             readOnly={write.isBusy}
             spellcheck={false}
             onInput={(event) => {
               setPlan(undefined)
-              setTarget(event.currentTarget.value)
+              setTyped(event.currentTarget.value)
             }}
           />
         </Field>
