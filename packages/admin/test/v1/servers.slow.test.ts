@@ -7,13 +7,9 @@ import { administrator, administratorSettings, send } from '../admin-fixture.ts'
 
 const partitions = { 'quorate.partitions': '/app/*', 'quorate.partitions.groups': 2 }
 
-/** A server measures its memory and its disk shortly after its start. */
+/** A server measures its memory shortly after its start. */
 function isMeasured({ profile }: ServerEntry): boolean {
-  return (
-    profile !== null &&
-    profile.memory.usedBytes > 0 &&
-    profile.disk.directories[0].freeBytes !== null
-  )
+  return profile !== null && profile.memory.usedBytes > 0
 }
 
 for (const [options, settings] of [
