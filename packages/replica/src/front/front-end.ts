@@ -65,7 +65,9 @@ export interface Backend<Connection>
   holdOverflowed(connection: Connection): void
 }
 
-export class FrontEnd<Connection extends FrontConnection> implements Required<FrontHost> {
+export class FrontEnd<Connection extends FrontConnection> implements Required<
+  Omit<FrontHost, 'tracer'>
+> {
   readonly admission: Admission
   readonly gate: AccessGate
   readonly leases: ConnectionLeases<Connection>
@@ -75,7 +77,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
   readonly platform: Platform
   readonly juteMaxBuffer: number
   readonly thresholds: Thresholds
-  readonly tracer: RequestTracer | undefined
+  readonly tracer?: RequestTracer | undefined
   readonly #backend: Backend<Connection>
   readonly #options: FrontOptions
   /** A reload changes the value. */
