@@ -150,6 +150,23 @@ for (const lastZxid of [z11, z12])
     )
   })
 
+test('an emptied voter that arrives after the agreement is synchronised once the others have confirmed the leader', () => {
+  const fixture = remembering([2, 3])
+  elect(fixture, 1)
+  const intact = follow(fixture, fixture.engine, { id: 3, lastZxid: z11, epoch: 1 })
+  const emptied = follow(fixture, fixture.engine, { id: 2, lastZxid: 0, epoch: 0 })
+  const isSynchronised = () => emptied.packets.some((it) => /^(?:DIFF|SNAP|NEWLEADER)/.test(it))
+  fixture.run(50)
+  assert.equal(isSynchronised(), false)
+  intact.send(PacketType.ack, z20)
+  fixture.run(50)
+  assert.equal(isSynchronised(), false, 'the acknowledgement may be old')
+  for (const _ of intact.packets.filter((it) => it.startsWith('PING')))
+    intact.send(PacketType.ping, z20, new Uint8Array(0))
+  fixture.run(10)
+  assert.equal(isSynchronised(), true)
+})
+
 test('a vote for a server that cannot enforce grants is withdrawn when a longer log needs them', () => {
   for (const [zxid, capabilities, expected] of [
     [z12, needsGrants, 1],

@@ -267,7 +267,7 @@ export class Leader implements HandlerOwner {
       return this.#votersAhead.add({ handler, currentEpoch, lastZxid }, this.nowMs)
     }
     if (this.#sync === undefined) this.#agree()
-    else this.#sync.begin(handler)
+    else this.#synchroniseLate(this.#sync, handler)
   }
 
   newLeaderAcknowledged(handler: LearnerHandler, zxid: Zxid): void {
@@ -471,6 +471,20 @@ export class Leader implements HandlerOwner {
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-sync') this.#sync.begin(handler)
     this.#tryEstablish()
+  }
+
+  /** An emptied voter would give a deposed leader its quorum back, so the other voters confirm this leader first. */
+  #synchroniseLate(sync: LearnerSync, handler: LearnerHandler): void {
+    const { serverId } = handler
+    if (!this.#discovery.isInDoubt(serverId) || !this.#quorums.isVoter(serverId))
+      return sync.begin(handler)
+    const begin = (): void => {
+      this.#discovery.cleared(serverId)
+      if (!handler.isGone) sync.begin(handler)
+    }
+    // The confirmation can arrive in the middle of a commit.
+    this.#confirmation.ask(() => this.#life.after(0, begin), -1)
+    this.#parts.ports.host.requestTurnEnd()
   }
 
   #tryEstablish(): void {
