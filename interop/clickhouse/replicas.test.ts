@@ -83,7 +83,16 @@ for (const consensus of consensusEngines)
         [rowCount, rowCount, rowCount - 1, rowCount].join('\t'),
       )
       assert.equal(await replica.query(parts), '1')
-      const tables = 'SELECT count() FROM system.replicas WHERE total_replicas = 2'
-      assert.equal(await replica.query(tables), String(1 + killCount))
+      // A table reports no replicas until it has a session again, which each opens on its own schedule.
+      let counts = ''
+      const hasBoth = async (): Promise<boolean> => {
+        counts = await replica.query('SELECT groupArray(total_replicas) FROM system.replicas')
+        return counts === JSON.stringify(Array<number>(1 + killCount).fill(2))
+      }
+      await until(hasBoth, {
+        ...patience,
+        what: 'two replicas of each table',
+        explain: () => counts,
+      })
     }
   })

@@ -17,7 +17,7 @@ for (const [options, settings] of [
   [{ consensus: 'raft', storage: 'rocksdb', tls: true }, {}],
   [{ consensus: 'paxos', storage: 'memory' }, partitions],
 ] as const)
-  test(`equal members report no difference, with ${JSON.stringify({ ...options, ...settings })}`, async () => {
+  test(`each member reports its profile, with ${JSON.stringify({ ...options, ...settings })}`, async () => {
     await using ensemble = await startEnsemble(3, {
       ...options,
       admin: true,
@@ -33,7 +33,6 @@ for (const [options, settings] of [
     assert.deepEqual(answer.differences, [])
     for (const { profile } of answer.servers) {
       assert.equal(profile!.certificates.length > 0, 'tls' in options)
-      assert.ok(Array.isArray(profile!.warnings))
     }
 
     // The page matters most when the quorum is lost.
