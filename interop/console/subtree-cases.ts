@@ -63,9 +63,9 @@ async function colours(shared: Shared, zk: ZooKeeper): Promise<void> {
 
 async function roundTrip(shared: Shared, zk: ZooKeeper): Promise<void> {
   for (const name of ['<i>same', 'changed', 'deleted'])
-    await zk.create(`/shop/${name}`, name, { createParents: true })
-  await zk.create('/shop/member', '', { ephemeral: true })
-  const page = await openNode(shared, '/shop')
+    await zk.create(`/depot/${name}`, name, { createParents: true })
+  await zk.create('/depot/member', '', { ephemeral: true })
+  const page = await openNode(shared, '/depot')
   await button(page, 'Export').click()
   const dialog = page.getByRole('dialog')
   await dialog.getByText('Left out 1 ephemeral node.').waitFor()
@@ -78,21 +78,21 @@ async function roundTrip(shared: Shared, zk: ZooKeeper): Promise<void> {
   const buffer = readFileSync(await download.path())
   assert.deepEqual(
     [download.suggestedFilename(), JSON.parse(String(buffer)).nodes.length],
-    ['shop.json', 4],
+    ['depot.json', 4],
   )
 
-  await zk.set('/shop/changed', 'newer')
-  await zk.delete('/shop/deleted')
+  await zk.set('/depot/changed', 'newer')
+  await zk.delete('/depot/deleted')
   await button(page, 'Import').click()
-  const file = { name: 'shop.json', mimeType: 'application/json' }
+  const file = { name: 'depot.json', mimeType: 'application/json' }
   await dialog.getByLabel('File').setInputFiles({ ...file, buffer: buffer.subarray(0, -30) })
-  await preview(page, 'Import', '/shop')
+  await preview(page, 'Import', '/depot')
   await dialog.getByText('IMPORT_FILE_INVALID').waitFor()
   await dialog.getByLabel('File').setInputFiles({ ...file, buffer })
   await preview(page, 'Import')
   await dialog.getByText('This creates 1 of 4 nodes').waitFor()
-  await dialog.getByText('/shop/changed (value)').waitFor()
-  assert.equal(await zk.exists('/shop/deleted'), null)
+  await dialog.getByText('/depot/changed (value)').waitFor()
+  assert.equal(await zk.exists('/depot/deleted'), null)
   await dialog.getByRole('radio', { name: 'Overwrite them' }).check()
   await assertAccessible(page)
   await screenshot(page, 'import')
@@ -100,7 +100,7 @@ async function roundTrip(shared: Shared, zk: ZooKeeper): Promise<void> {
   await button(dialog, 'Import').click()
   await page.getByText('Created 1 node and overwrote 1').waitFor()
   assert.deepEqual(
-    [await zk.get('/shop/changed'), await zk.get('/shop/deleted')],
+    [await zk.get('/depot/changed'), await zk.get('/depot/deleted')],
     ['changed', 'deleted'],
   )
 }
