@@ -249,7 +249,7 @@ export abstract class FrontConnection implements ConnectionView {
   }
 
   endReply(): void {
-    this.#host.tracer?.replied(this.#out.bytes, this.#replyStart + 4, this.#out.position)
+    this.#host.tracer?.replied?.(this.#out.bytes, this.#replyStart + 4, this.#out.position)
     if (this.#ending !== undefined) return this.#sendShared(this.#ending.body, this.#ending.length)
     this.endFrame()
     this.countReply(this.#out.position - this.#replyStart)
