@@ -83,7 +83,7 @@ async function install(
   namespace: string,
   { chart = chartDirectory, count = 3 } = {},
 ): Promise<Release> {
-  const release = await new Release(cluster, namespace).openNamespace()
+  const release = await new Release(cluster, namespace).open()
   t.after(() => release[Symbol.asyncDispose]())
   await release.install({ replicas: count, voters: count }, chart)
   await new EnsembleView(release).settles(count)
