@@ -7,8 +7,8 @@
  * 3. An exception in a continuation ends the run, like an exception in an event.
  */
 
-/** A continuation can trigger others. The client library's longest chain is far shorter than this, and its checker detects late results. */
-const hopsPerTurn = 24
+/** A continuation can trigger others. The client's longest known chain, a second `close()`, has about 30. Its checker detects late results. */
+const hopsPerTurn = 48
 
 export class PromiseTurns {
   #isDue = false
