@@ -92,11 +92,12 @@ for (const [mode, lines, fsyncCount, third] of [
       assert.equal(String(attributes['quorate.ensemble']).split(',').length, 4)
       const fsync = trace.find(({ name }) => name === 'fsync on server 1')!
       assert.ok(fsync.durationMs >= fsyncMs)
+      const fsyncEndMs = fsync.startMs + fsync.durationMs
       for (const { name, startMs, durationMs } of trace) {
-        const encloses =
-          startMs - 5 <= fsync.startMs &&
-          startMs + durationMs + 5 >= fsync.startMs + fsync.durationMs
-        assert.ok(encloses || durationMs < fsync.durationMs, `${name} through ${server.name}`)
+        // Another server can start to wait after the fsync has begun, and learn of its end later still.
+        const waitsForIt =
+          startMs < fsyncEndMs - fsyncMs / 2 && startMs + durationMs + 5 >= fsyncEndMs
+        assert.ok(waitsForIt || durationMs < fsync.durationMs, `${name} through ${server.name}`)
       }
     }
   })
