@@ -4,6 +4,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { RunRequest } from '@quorate/simulator'
+import { engineOf } from '../campaign/modes.ts'
 import { readText } from '../repository.ts'
 import { findTests, kindOf } from '../test-runner.ts'
 import { type Check, CheckProcess } from './check-process.ts'
@@ -63,11 +64,10 @@ function drawMutants(): readonly Mutant[] {
   )
 }
 
-const requestOf = (index: number): RunRequest => ({
-  seed: positive('seed') + index,
-  consensus: (['zab', 'raft', 'paxos'] as const)[index % 3],
-  topology: {},
-})
+function requestOf(index: number): RunRequest {
+  const seed = positive('seed') + index
+  return { seed, consensus: engineOf(seed), topology: {} }
+}
 
 /** @param profiles of the checks so far */
 function* checksOf(kind: string, profiles: readonly Profile[]): Generator<Check> {

@@ -15,11 +15,20 @@ const workerFlags = [
 
 /** A partitioned run that takes this much real time, plus the time that it simulates, is in an endless loop. */
 const hangMs = 120_000
+const timerMsMax = 2 ** 31 - 1
+
+function defaultBoundMs({ partitions, durationMs = 0 }: RunRequest): number {
+  return partitions === true ? hangMs + durationMs : Infinity
+}
 
 export interface RunPool {
   /** The maximum number of concurrent runs. */
   readonly size: number
-  run(request: RunRequest): Promise<SimulationResult>
+  /**
+   * @param boundMs the real time after which a child process is killed. By default only a partitioned run has a bound.
+   * @throws Error if the child process hangs or exits. Another one replaces it.
+   */
+  run(request: RunRequest, boundMs?: number): Promise<SimulationResult>
   close(): void
 }
 
@@ -43,49 +52,57 @@ class WorkerPool implements RunPool {
   readonly #idle: ChildProcess[] = []
   readonly #waiting: ((child: ChildProcess) => void)[] = []
   readonly #all: ChildProcess[] = []
+  #isClosed = false
 
   constructor(size: number) {
     this.size = size
-    const file = workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1]
-    for (let i = 0; i < size; i++) {
-      // Results contain Maps, which need advanced serialization.
-      const child = fork(new URL(file, import.meta.url), {
-        serialization: 'advanced',
-        // Of two values for one flag, the later one applies.
-        execArgv: [...process.execArgv, ...workerFlags],
-      })
-      this.#all.push(child)
-      this.#idle.push(child)
-    }
+    for (let i = 0; i < size; i++) this.#idle.push(this.#fork())
   }
 
-  async run(request: RunRequest): Promise<SimulationResult> {
+  async run(request: RunRequest, boundMs = defaultBoundMs(request)): Promise<SimulationResult> {
     const child = await this.#take()
     const { promise, resolve, reject } = Promise.withResolvers<SimulationResult>()
-    const ended = (code: number | null): void =>
-      reject(new Error(`The worker process for seed ${request.seed} exited with code ${code}.`))
+    const ended = (code: number | null, signal: string | null): void =>
+      reject(
+        new Error(
+          `The worker process for seed ${request.seed} exited with ${signal ?? `code ${code}`}.`,
+        ),
+      )
     child.once('message', (result: SimulationResult) => resolve(result))
     child.once('exit', ended)
-    const watchdog = setTimeout(
-      () => {
-        reject(new Error(`The run hangs: quorate simulate ${argumentsOf(request).join(' ')}`))
-        child.kill('SIGKILL')
-      },
-      Math.min(hangMs + (request.durationMs ?? 0), 2 ** 31 - 1),
-    )
-    if (request.partitions !== true) clearTimeout(watchdog)
+    const hangs = (): void =>
+      reject(new Error(`The run hangs: quorate simulate ${argumentsOf(request).join(' ')}`))
+    const watchdog = setTimeout(hangs, Math.min(boundMs, timerMsMax))
     child.send(request)
     try {
-      return await promise
+      const result = await promise
+      this.#release(child)
+      return result
+    } catch (error) {
+      child.kill('SIGKILL')
+      if (!this.#isClosed) this.#release(this.#fork())
+      throw error
     } finally {
       clearTimeout(watchdog)
       child.off('exit', ended)
-      this.#release(child)
     }
   }
 
   close(): void {
+    this.#isClosed = true
     for (const child of this.#all) if (child.connected) child.disconnect()
+  }
+
+  #fork(): ChildProcess {
+    const file = workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1]
+    // Results contain Maps, which need advanced serialization.
+    const child = fork(new URL(file, import.meta.url), {
+      serialization: 'advanced',
+      // Of two values for one flag, the later one applies.
+      execArgv: [...process.execArgv, ...workerFlags],
+    })
+    this.#all.push(child)
+    return child
   }
 
   #take(): Promise<ChildProcess> {
