@@ -10,6 +10,7 @@ const allow = {
   recipes: ['client'],
   cluster: ['protocol', 'consensus', 'client'],
   partition: ['protocol', 'tree', 'consensus', 'log', 'replica'],
+  backup: ['protocol', 'tree', 'consensus', 'log', 'replica', 'partition'],
   simulator: [
     'protocol',
     'tree',
@@ -20,8 +21,9 @@ const allow = {
     'recipes',
     'cluster',
     'partition',
+    'backup',
   ],
-  config: ['protocol', 'consensus', 'log', 'replica', 'cluster', 'partition'],
+  config: ['protocol', 'consensus', 'log', 'replica', 'cluster', 'partition', 'backup'],
   security: ['protocol', 'gssapi', 'consensus', 'replica', 'client', 'config'],
   server: [
     'protocol',
@@ -32,6 +34,7 @@ const allow = {
     'client',
     'cluster',
     'partition',
+    'backup',
     'config',
     'security',
   ],
@@ -45,10 +48,21 @@ const allow = {
     'recipes',
     'cluster',
     'partition',
+    'backup',
     'data-tools',
   ],
   console: ['admin'],
-  'data-tools': ['client', 'protocol', 'tree', 'log', 'replica', 'server', 'cluster', 'partition'],
+  'data-tools': [
+    'client',
+    'protocol',
+    'tree',
+    'log',
+    'replica',
+    'server',
+    'cluster',
+    'partition',
+    'backup',
+  ],
   cli: [
     'protocol',
     'tree',
@@ -65,7 +79,7 @@ const allow = {
   ],
   testkit: ['protocol', 'tree', 'consensus', 'log', 'replica', 'server', 'admin', 'client'],
 }
-const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|partition|simulator'
+const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|partition|backup|simulator'
 // Only the factory and the deprecated exports may import from an engine's folder.
 const engines = ['standalone', 'zab', 'raft', 'paxos']
 const server = '^packages/server/src'

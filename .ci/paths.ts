@@ -57,6 +57,7 @@ const grants = [
   source('replica', 'access'),
 ]
 const backups = [
+  source('backup'),
   source('cli', 'backup restore'),
   source('data-tools', 'commit files reporting.ts restore servers'),
   source('log', 'backup'),

@@ -6,8 +6,9 @@ import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { after, type TestContext } from 'node:test'
+import { collect } from '@quorate/backup'
 import { Minio, storeEnvironment } from '../../harness/minio.ts'
-import { Bucket, collect } from '../../packages/server/src/features/backup/bucket/bucket.ts'
+import { Bucket } from '../../packages/server/src/features/backup/bucket/bucket.ts'
 
 export interface Exchange {
   /** The method and the URL. */

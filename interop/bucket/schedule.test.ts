@@ -7,7 +7,7 @@ import { ZooKeeper } from '@quorate/client'
 import { quorate, startQuorate } from '../../harness/quorate-server.ts'
 import { until } from '../../harness/wait.ts'
 import { backupsIn, untilArchived } from '../../packages/cli/test/restore/archive.ts'
-import { BackupDirectory } from '../../packages/server/src/features/backup/backup-directory.ts'
+import { openBackupDirectory } from '../../packages/server/src/features/backup/node-directory.ts'
 import { startStandalone, temporaryDirectory } from '../../packages/server/test/server-fixture.ts'
 import { faultyStore, hang, minio, refuse } from './faulty-store.ts'
 
@@ -121,7 +121,7 @@ test(
     await server.stop()
     const manifest = await bucket.read(`${second}/backup.json`)
     await bucket.delete([`${second}/backup.json`])
-    const directory = new BackupDirectory({ directory: url, serverId: 1, dataDirectories: [] })
+    const directory = openBackupDirectory({ directory: url, serverId: 1, dataDirectories: [] })
     const replace = () =>
       bucket.put(`${second}/backup.json`, manifest).then(() => directory.remove(first))
     inject(/^GET.*snapshot/, ({ pass }) => replace().then(pass), 1)
@@ -132,7 +132,7 @@ test(
 
 test('only an intact marker of a known format has its upload aborted', async (t) => {
   const { bucket, url, names, lines } = await faultyStore(t)
-  const directory = new BackupDirectory({ directory: url, serverId: 1, dataDirectories: [] })
+  const directory = openBackupDirectory({ directory: url, serverId: 1, dataDirectories: [] })
   const path = await directory.begin('history')
   assert.equal(String(await bucket.read(`${path}/.upload.partial`)), '{"format":1}\n')
   for (const [text, aborted, kept] of [
@@ -158,7 +158,7 @@ test('a damaged snapshot is not uploaded', async (t) => {
   const { url, lines } = await faultyStore(t)
   const path = `${temporaryDirectory()}/snapshot.1`
   fs.writeFileSync(path, 'damaged')
-  const directory = new BackupDirectory({ directory: url, serverId: 1, dataDirectories: [] })
+  const directory = openBackupDirectory({ directory: url, serverId: 1, dataDirectories: [] })
   await assert.rejects(directory.store(url, { path, zxid: 1 }, 1_000_000), /not a usable snapshot/)
   assert.deepEqual(lines, [])
 })

@@ -20,7 +20,7 @@ interface Manifest {
   readonly exports?: Record<string, { readonly source?: string }>
 }
 
-const unsupported = /\/internal|\/data-tools|\/security\//
+const unsupported = /\/internal|\/backup|\/data-tools|\/security\//
 
 /** @param directories two `packages` directories @returns the changes that can stop a program from compiling, such as `A.b is required` */
 export function typeChanges(directories: Pair<string>): string[] {

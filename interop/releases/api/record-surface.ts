@@ -16,7 +16,7 @@ interface Manifest {
 }
 
 /** The entry points that the manual and the packages' READMEs declare unsupported. */
-const unsupported = /\/internal|^@quorate\/(data-tools|security\/)/
+const unsupported = /\/internal|^@quorate\/(backup|data-tools|security\/)/
 
 /** The client's tarball must offer what these workspace entry points do. */
 const sourcesByPackedEntry: Readonly<Record<string, string>> = {

@@ -42,11 +42,4 @@ export function reasonOf(error: unknown): string {
   return (message || (code ?? 'unknown error')).trim().replace(/\.$/, '')
 }
 
-/** Such as "1 node" or "2 nodes". */
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
-}
-
-export function formatTime(timeMs: number): string {
-  return new Date(timeMs).toISOString()
-}
+export { counted, formatTime } from '@quorate/protocol/internal'

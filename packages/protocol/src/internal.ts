@@ -6,6 +6,7 @@ export * from './platform/binary-search.ts'
 export * from './platform/if-readable.ts'
 export * from './platform/coded-error.ts'
 export * from './platform/json.ts'
+export * from './platform/message-parts.ts'
 export * from './platform/nearest-word.ts'
 export * from './platform/code-probes.ts'
 

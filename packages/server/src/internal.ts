@@ -20,11 +20,7 @@ export { type Directories, readLogMarker } from './storage/log-marker.ts'
 export { restoredFileName, restoredFileText, restoredZxidOf } from './storage/restored-data.ts'
 export { defaultBudgetBytes } from './storage/rocksdb/memory-shares.ts'
 export { checkRecoveryFinished, recoveryGuardPath } from './storage/partition-check.ts'
-export {
-  isGroupFailure,
-  type MergedImage,
-  writeMergedSnapshot,
-} from './partitions/merged-snapshot.ts'
+export { nodeEnvironment } from './features/backup/node-environment.ts'
 export type { SurveyedSession } from './features/diagnosis/access-survey.ts'
 export { boundedRefusals, subjectHashOf } from './features/diagnosis/access-reports.ts'
 export { loadIntervalMs } from './features/diagnosis/load-samples.ts'
@@ -54,7 +50,6 @@ export {
 } from './monitoring/data-problems.ts'
 export { historyCutOf } from './monitoring/history-cut.ts'
 export { blockBytesOf } from './disk/disk-full.ts'
-export { replyOf } from './disk/background-files.ts'
 export { misplacedLogOf, withLogAdvice } from './storage/misplaced-log.ts'
 export { featureMetrics, prepareReload } from './features/index.ts'
 export { leaderMetrics, viewMetrics } from './four-letter-words/view-metrics.ts'

@@ -1,9 +1,9 @@
 /** What a running server offers to the admin server: the core's parts and the features' views, under their released names. */
+import type { ScheduledBackups } from '@quorate/backup'
 import type { Agent, LoadAgent } from '@quorate/cluster'
 import type { AdmissionView } from '@quorate/replica/internal'
 import type { AuditLog } from './audit/audit-log.ts'
 import type { ServerCore } from './core/server-core.ts'
-import type { ScheduledBackups } from './features/backup/scheduled-backups.ts'
 import type { LoadSamples } from './features/diagnosis/load-samples.ts'
 import type { MemberReports } from './features/diagnosis/member-reports.ts'
 import type { ServerDiagnosis } from './features/diagnosis/server-diagnosis.ts'

@@ -1,7 +1,12 @@
 /** Writes the whole tree of a partitioned ensemble as one ordinary snapshot, and stops or resumes writes for a merge. */
+import {
+  isGroupFailure,
+  type MergedImage,
+  writeMergedSnapshot,
+} from '@quorate/backup/merged-snapshot'
 import type { BackupParts } from '@quorate/partition'
 import type { Zxid } from '@quorate/protocol'
-import { isGroupFailure, type MergedImage, writeMergedSnapshot } from '@quorate/server/internal'
+import { nodeEnvironment } from '@quorate/server/internal'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
@@ -18,7 +23,12 @@ export async function writePartitionedSnapshot(
   context: AdminContext,
 ): Promise<{ readonly zxid: Zxid; readonly path: string }> {
   const { disk } = context.requireOperations().snapshots
-  const place = { disk, dataDir: context.config.dataDir, signal: context.closing }
+  const place = {
+    disk,
+    dataDir: context.config.dataDir,
+    environment: nodeEnvironment,
+    throwIfStopped: () => context.closing.throwIfAborted(),
+  }
   try {
     const { image, path } = await writeMergedSnapshot(
       async () => ({ image: await openPartitionedImage(context) }),

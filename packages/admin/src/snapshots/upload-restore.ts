@@ -17,6 +17,7 @@ import {
   SnapshotWriter,
   versionDirectory,
 } from '@quorate/log'
+import { replyOf } from '@quorate/log/internal'
 import { epochOf, type Zxid } from '@quorate/protocol'
 import {
   nativeDecompressor,
@@ -25,7 +26,7 @@ import {
   ScratchStore,
   SnapshotJob,
 } from '@quorate/server'
-import { blockBytesOf, callInBackground, replyOf } from '@quorate/server/internal'
+import { blockBytesOf, callInBackground } from '@quorate/server/internal'
 import { restoredAccessWarnings } from '@quorate/server/internal-tools'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'

@@ -8,9 +8,9 @@ import { existsSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { toolDisk } from '@quorate/data-tools/files'
 import { chopLog, type LogCopy, recoverLog, rethrow } from '@quorate/log'
+import { replyOf } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
-import { replyOf } from '@quorate/server/internal'
 import type { LogArguments } from './log-arguments.ts'
 
 /** @throws Error when the destination exists or the copy fails; no partial copy is left */

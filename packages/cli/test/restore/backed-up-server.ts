@@ -2,19 +2,16 @@
 import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { TestContext } from 'node:test'
+import { type BackupDirectory, type BackupStatus, DirectoryError } from '@quorate/backup'
 import { ZooKeeper } from '@quorate/client'
 import type { StoredBackup } from '@quorate/log/internal'
 import { utf8Encode } from '@quorate/protocol'
 import { resolveConfig, type RunningServer, startServer } from '@quorate/server'
 import { freePorts } from '../../../../harness/ports.ts'
 import { until } from '../../../../harness/wait.ts'
-import { BackupDirectory } from '../../../server/src/features/backup/backup-directory.ts'
-import type { BackupStatus } from '../../../server/src/monitoring/backup-status.ts'
-import {
-  DirectoryError,
-  DirectoryProcess,
-} from '../../../server/src/features/backup/directory-process.ts'
+import { DirectoryProcess } from '../../../server/src/features/backup/directory-process.ts'
 import { LineLog } from '../../../../harness/line-log.ts'
+import { openBackupDirectory } from '../../../server/src/features/backup/node-directory.ts'
 import { placed } from '../../../server/test/partitions/placed-units.ts'
 import { temporaryDirectory } from '../../../server/test/server-fixture.ts'
 import { loadBackup } from '../../../data-tools/src/restore/load-source.ts'
@@ -72,7 +69,7 @@ export class BackedUpServer {
     const { now } = Date
     Date.now = () => now() + this.clockOffsetMs
     // A child process for each start would take most of the time, and have another clock.
-    const files = new BackupDirectory({
+    const files = openBackupDirectory({
       directory: this.directory,
       serverId: 1,
       dataDirectories: [],

@@ -6,9 +6,10 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { timeRangesOf } from '@quorate/data-tools'
+import { backupPorts } from '@quorate/data-tools/files'
 import { manifestName } from '@quorate/log/internal'
 import { until } from '../../../../harness/wait.ts'
-import { archivedTxns, groupsOf } from '../../../data-tools/src/restore/archived-log.ts'
+import { archivedTxns, groupsOf } from '../../../backup/src/restore/archived-log.ts'
 import { temporaryDirectory } from '../../../server/test/server-fixture.ts'
 import { backupsIn } from './archive.ts'
 import { BackedUpServer } from './backed-up-server.ts'
@@ -58,7 +59,7 @@ function asEarlierRelease(directory: string): string {
     const ends = { ...manifest.ends }
     for (const group of groupsOf(backup)) {
       const whole = { ...backup, manifest: { ...manifest, ends: { [group]: Infinity } } }
-      for (const { zxid } of archivedTxns(whole, group)) ends[group] = zxid
+      for (const { zxid } of archivedTxns(backupPorts, whole, group)) ends[group] = zxid
     }
     fs.writeFileSync(join(backup.path, manifestName), JSON.stringify({ ...manifest, ends }))
   }

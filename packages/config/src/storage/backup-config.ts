@@ -1,18 +1,12 @@
 /** The `quorate.backup.*` keys. */
 import { resolve } from 'node:path'
+import type { BackupSettings } from '@quorate/backup'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
 import type { Settings } from '../settings/settings.ts'
 import { bucketUrlRule, isBucketUrl, parseBucketUrl } from './bucket-url.ts'
 
-export interface BackupConfig {
-  /** An absolute path or an `s3://` URL, unless there is a `problem`. */
-  readonly directory: string
-  readonly intervalMs: number
-  readonly retainCount: number
-  /** Why no backup can be taken. The server starts all the same. */
-  readonly problem?: string
-}
+export type BackupConfig = BackupSettings
 
 const intervalMsMin = 1_000
 const dayMs = 86_400_000

@@ -13,6 +13,7 @@ import {
   type StoredRecoveryOptions,
   versionDirectory,
 } from '@quorate/log'
+import { replyOf } from '@quorate/log/internal'
 import { neededLogZxidIn } from '@quorate/replica/internal'
 import {
   checkDirectoryEngine,
@@ -24,12 +25,7 @@ import {
   type StorageMode,
   treeStoresOf,
 } from '@quorate/server'
-import {
-  checkRecoveryFinished,
-  examineStopped,
-  GroupDirectories,
-  replyOf,
-} from '@quorate/server/internal'
+import { checkRecoveryFinished, examineStopped, GroupDirectories } from '@quorate/server/internal'
 import { editConfigFile, withSetting } from '../commit/config-edit.ts'
 import { showLoad, toolDisk } from '../files/tool-disk.ts'
 import type { Progress, Reporter } from '../reporting.ts'

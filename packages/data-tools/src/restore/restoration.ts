@@ -2,10 +2,10 @@
  * Restores the servers on this machine. It writes the new state for all servers, then blocks all from starting, and only then moves old
  * files aside. An interrupted restore therefore either has changed nothing, or can be finished without the backup and the logs.
  */
-import { type BackupState, restoreEpochMargin } from '@quorate/log'
+import { type EpochTargets, RestoreError } from '@quorate/backup/restore'
+import type { BackupState } from '@quorate/log'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
 import { commit } from '../commit/commit.ts'
-import { RestoreError } from './restore-error.ts'
 import type { RestoredServer } from './restored-server.ts'
 
 export interface RestoreRequest {
@@ -46,37 +46,14 @@ export function checkReplaceable(servers: Servers, replaces: boolean): void {
   )
 }
 
-/**
- * @param sourceZxid the highest zxid in the backup and the logs
- * @throws RestoreError RESTORE_EPOCH_NEEDED
- */
-export function chooseEpoch(
-  servers: Servers,
-  sourceZxid: Zxid,
-  requested: RestoreRequest['epoch'],
-): number {
-  const local = servers.map(({ highestEpoch, target }) =>
-    Math.max(highestEpoch, target.member?.membershipEpoch ?? 0),
-  )
-  const highest = Math.max(epochOf(sourceZxid), ...local)
-  const proposed = highest + restoreEpochMargin
-  if (requested !== undefined) {
-    if (requested > highest) return requested
-    throw new RestoreError(
-      'RESTORE_EPOCH_NEEDED',
-      `--epoch ${requested} is too low: epoch ${highest} has been used. Pass a higher one, such as ${proposed}, on every machine.`,
-    )
+export function epochTargetsOf(servers: Servers): EpochTargets {
+  const epochs = servers.flatMap((it) => [it.highestEpoch, it.target.member?.membershipEpoch ?? 0])
+  return {
+    highestEpoch: Math.max(...epochs),
+    hasData: servers.some(({ hasData }) => hasData),
+    isWholeEnsemble: unlistedIds(servers).length === 0,
+    isJoined: servers[0]!.target.configFile === undefined,
   }
-  const dependsOnMachine = highest > epochOf(sourceZxid) || servers.some(({ hasData }) => hasData)
-  if (!dependsOnMachine || unlistedIds(servers).length === 0) return proposed
-  const alternative =
-    servers[0]!.target.configFile === undefined
-      ? ' Or move the files of all members aside, restore into one, and let the others join it.'
-      : ''
-  throw new RestoreError(
-    'RESTORE_EPOCH_NEEDED',
-    `Not all members are listed, and all must be restored into the same epoch. Pass --epoch ${proposed} on this and every other machine.${alternative}`,
-  )
 }
 
 /** The servers must be locked. */

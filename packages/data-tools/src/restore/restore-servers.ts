@@ -1,4 +1,5 @@
 /** Builds the data directories of a standalone server or an ensemble from a backup. */
+import { chooseEpoch, RestoreError } from '@quorate/backup/restore'
 import { BackupError, type BackupState, runSettling } from '@quorate/log'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
 import { removeScratchStores, ScratchStore } from '@quorate/server'
@@ -15,12 +16,11 @@ import {
   withStoppedServers,
 } from '../servers/stopped-servers.ts'
 import { latestAccess, newestBackup } from './latest-access.ts'
-import { loadSource } from './load-source.ts'
+import { highestZxidFor, loadSource } from './load-source.ts'
 import type { LocalSource } from './local-source.ts'
-import { highestZxidBeside } from './neighbouring-backups.ts'
 import {
   checkReplaceable,
-  chooseEpoch,
+  epochTargetsOf,
   restore,
   type RestoreRequest,
   resume,
@@ -28,7 +28,6 @@ import {
   unfinishedZxid,
   unlistedIds,
 } from './restoration.ts'
-import { RestoreError } from './restore-error.ts'
 import { configuredTargets, outputTargets, type RestoreTarget } from './restore-targets.ts'
 import { RestoredServer } from './restored-server.ts'
 
@@ -122,12 +121,12 @@ async function prepare(
   const { tree } = state
   state.checkConsistent()
   checkTtlNodes(servers, state, ports)
-  const sourceZxid = Math.max(source.sourceZxid, await highestZxidBeside(source, options, ports))
+  const sourceZxid = await highestZxidFor(source, options, ports)
   if (!options.isDryRun) lock()
   // A server may have run while the backup was loading.
   checkReplaceable(servers, options.replaces)
   const ended = `Ends ${counted(tree.timeoutMsBySession.size, 'session')} and deletes ${counted(tree.ephemeralCount, 'ephemeral node')}.`
-  const epoch = chooseEpoch(servers, sourceZxid, options.epoch)
+  const epoch = chooseEpoch(epochTargetsOf(servers), sourceZxid, options.epoch)
   await runSettling(state.enterEpochInSteps(epoch), scratch?.tree)
   say(ended)
   for (const { target, hasData } of servers) {

@@ -1,6 +1,7 @@
 /** A restore that loses power at each of its disk operations. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { chooseEpoch } from '@quorate/backup/restore'
 import {
   BackupState,
   type Disk,
@@ -12,7 +13,7 @@ import {
 import { epochOf } from '@quorate/protocol'
 import { type ConsensusName, nativePlatform as platform, readDataEngine } from '@quorate/server'
 import { replacedFolderName } from '../../src/commit/replica-files.ts'
-import { chooseEpoch, restore, resume, unfinishedZxid } from '../../src/restore/restoration.ts'
+import { epochTargetsOf, restore, resume, unfinishedZxid } from '../../src/restore/restoration.ts'
 import { RestoredServer } from '../../src/restore/restored-server.ts'
 import { Cut, cutAfter, servers, stoppedEnsemble } from '../convert/stopped-ensemble.ts'
 
@@ -37,7 +38,7 @@ function run(disk: Disk, engine: ConsensusName): void {
   const directory = '/s1/data/version-2'
   const state = loadAtOnce(BackupState.load({ disk, platform, path: `${directory}/snapshot.0` }))
   const { highestZxid } = replayLogs(state, { disk, platform, directory })
-  state.enterEpoch(chooseEpoch(list, highestZxid, undefined))
+  state.enterEpoch(chooseEpoch(epochTargetsOf(list), highestZxid, undefined))
   restore(list, state)
 }
 

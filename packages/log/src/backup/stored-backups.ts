@@ -9,7 +9,7 @@
  *         groups/N/version-2/log.ZXID
  */
 import { utf8Decode, type Zxid } from '@quorate/protocol'
-import { versionDirectory } from '../disk/data-directories.ts'
+import { parseLogName, versionDirectory } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { groupsDirectory } from '../disk/partition-marker.ts'
 import { readFile } from '../disk/read-file.ts'
@@ -38,6 +38,8 @@ export interface BackupManifest {
   readonly ends: GroupZxids
   /** These transactions were committed by `untilMs`, whatever their dates. Releases up to 0.8.0 do not write or update the field. */
   readonly committed?: GroupZxids
+  /** By group, how many log files there were up to a transaction. Releases up to 0.8.0 do not write or update the field. */
+  readonly logFiles?: Readonly<Record<number, { readonly count: number; readonly zxid: Zxid }>>
   /** Those of the transactions in `starts` that the logs had. Release 0.5.0 wrote neither this field nor the next. */
   readonly checksums?: Readonly<Record<number, number>>
   /** One more than that of the directory's previous backup. It orders the backups of an idle ensemble. */
@@ -67,6 +69,16 @@ const manifestBytesMax = 1_048_576
 
 export function archivedLogDirectory(backupPath: string, group: number): string {
   return versionDirectory(group === 0 ? backupPath : `${groupsDirectory(backupPath)}/${group}`)
+}
+
+/** Whether a group has fewer log files than the manifest records. @param names those in the group's folder of logs */
+export function lacksLogFiles(
+  { logFiles }: BackupManifest,
+  group: number,
+  names: readonly string[],
+): boolean {
+  const { count, zxid } = logFiles?.[group] ?? { count: 0, zxid: 0 }
+  return names.filter((name) => (parseLogName(name) ?? Infinity) <= zxid).length < count
 }
 
 /** @param directory the backup directory, one history in it, or one backup */
@@ -127,6 +139,7 @@ export function parseManifest(text: string): BackupManifest | undefined {
       found.sequence ?? 0,
       ...Object.values(found.checksums ?? {}),
       ...Object.values(found.committed ?? {}),
+      ...Object.values(found.logFiles ?? {}).flatMap((each) => [each.count, each.zxid]),
     ]
     const zxids = [starts, ends].flatMap((each) => [each[0], ...Object.values(each)])
     const isValid =

@@ -75,3 +75,9 @@ export class CallsInFlight {
     while (this.#count === 0 && this.#waiters.length > 0) this.#waiters.shift()!()
   }
 }
+
+export function replyOf<T>(start: (done: Reply<T>) => void): Promise<T> {
+  return new Promise((resolve, reject) =>
+    start((error, result) => (error === undefined ? resolve(result as T) : reject(error))),
+  )
+}

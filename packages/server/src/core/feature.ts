@@ -1,9 +1,9 @@
 /** The seam between a server's core and its features. The core calls a feature only through these interfaces (ADR 91). */
+import type { BackupStatus } from '@quorate/backup'
 import type { Agent, LoadAgent } from '@quorate/cluster'
 import type { ForgetHandler, Measurements } from '@quorate/replica/internal'
 import type { Questions } from '../ensemble/peer-questions.ts'
 import type { TransferOutcome } from '../four-letter-words/keeper-control.ts'
-import type { BackupStatus } from '../monitoring/backup-status.ts'
 import type { ServerObserver } from './server-observers.ts'
 
 /** A feature names only the steps that it needs. They are called in the order of the list, and `stop` and `close` in reverse. */

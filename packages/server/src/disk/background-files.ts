@@ -18,7 +18,7 @@ import type {
   Reply,
   WritableFile,
 } from '@quorate/log'
-import { CallsInFlight, inBackground, whenRead } from '@quorate/log/internal'
+import { CallsInFlight, inBackground, replyOf, whenRead } from '@quorate/log/internal'
 import { assertInvariant } from '@quorate/protocol'
 import { reserveDescriptors, withDescriptor } from '../network/descriptor-reserve.ts'
 import { isDirectorySyncUnsupported } from './durable-directory.ts'
@@ -56,12 +56,6 @@ export async function openReadable(disk: Disk, path: string): Promise<ReadableFi
     },
     close: () => file.close(),
   }
-}
-
-export function replyOf<T>(start: (done: Reply<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) =>
-    start((error, result) => (error === undefined ? resolve(result as T) : reject(error))),
-  )
 }
 
 /** An exception from `done` is uncaught, as in any other I/O callback. */

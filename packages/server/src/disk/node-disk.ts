@@ -20,13 +20,14 @@ import {
   type Step,
   type WriteOptions,
 } from '@quorate/log'
+import { replyOf } from '@quorate/log/internal'
 import { unlessCode } from '@quorate/protocol/internal'
 import {
   closeDescriptor,
   reserveDescriptors,
   withDescriptor,
 } from '../network/descriptor-reserve.ts'
-import { BackgroundFiles, replyOf } from './background-files.ts'
+import { BackgroundFiles } from './background-files.ts'
 import { DirectFile, type DirectFileOptions } from './direct-file.ts'
 import { makeDurableDirectory, syncNames } from './durable-directory.ts'
 

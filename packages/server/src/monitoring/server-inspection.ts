@@ -1,5 +1,6 @@
 /** Exposes the running server's state to the four-letter words. */
 import { resolve } from 'node:path'
+import type { BackupStatus } from '@quorate/backup'
 import type { ServerConfig } from '@quorate/config'
 import type { Membership, MembershipStore } from '@quorate/consensus'
 import { type Disk, listSnapshots, versionDirectory } from '@quorate/log'
@@ -15,7 +16,6 @@ import type {
 } from '@quorate/replica'
 import type { AccessState, Measurements } from '@quorate/replica/internal'
 import { type Exposure, ownRisks } from './open-risks.ts'
-import type { BackupStatus } from './backup-status.ts'
 import type { FeatureServices } from '../core/feature.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'

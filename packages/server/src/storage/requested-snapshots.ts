@@ -1,4 +1,5 @@
 /** Takes snapshots on request. They are ordinary snapshots in dataDir, so a slow download does not affect the server. */
+import type { SnapshotOutcome } from '@quorate/backup'
 import type { Disk } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'
@@ -6,11 +7,7 @@ import { describeDiskError } from '../disk/disk-full.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { SnapshotManager } from './snapshot-manager.ts'
 
-export type SnapshotOutcome =
-  | { readonly type: 'written'; readonly zxid: Zxid; readonly path: string }
-  /** The server has no committed state to offer, or lost its role before the snapshot was complete. */
-  | { readonly type: 'unavailable' }
-  | { readonly type: 'failed'; readonly reason: string }
+export type { SnapshotOutcome }
 
 const catchUpMsMax = 500
 

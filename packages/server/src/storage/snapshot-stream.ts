@@ -2,8 +2,8 @@
 import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { type Disk, type DiskFile, SnapshotWriter, type SnapshotWriterOptions } from '@quorate/log'
+import { replyOf } from '@quorate/log/internal'
 import type { SnapshotImage } from '@quorate/tree'
-import { replyOf } from '../disk/background-files.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 
 /** The image of a partitioned ensemble must fetch each slice before it is encoded. */

@@ -1,27 +1,25 @@
 /** Holds the server's backup schedule. A reload may create it, end it, or replace it with one for another directory. */
+import type { BackupSchedule, BackupStatus } from '@quorate/backup'
 import type { ServerConfig } from '@quorate/config'
-import type { BackupSchedule, ScheduleParts } from './backup-schedule.ts'
-import type { BackupStatus } from '../../monitoring/backup-status.ts'
+import type { createSchedule, ServerParts } from './node-schedule.ts'
 
-type SwitchParts = Omit<ScheduleParts, 'settings' | 'dataDir' | 'dataLogDir'>
-
-let Schedule: typeof BackupSchedule | undefined
+let create: typeof createSchedule | undefined
 
 /** Must have resolved before a switch sees a configuration with backups. */
 export async function loadBackups(): Promise<void> {
-  Schedule = (await import('./backup-schedule.ts')).BackupSchedule
+  create = (await import('./node-schedule.ts')).createSchedule
 }
 
 export class BackupSwitch {
   /** Undefined while backups are off. */
   schedule: BackupSchedule | undefined
   readonly #config: ServerConfig
-  readonly #parts: SwitchParts
+  readonly #parts: ServerParts
   /** Two schedules never overlap, because they would write the same record. */
   #switching: Promise<void> = Promise.resolve()
   #isStopped = false
 
-  constructor(config: ServerConfig, parts: SwitchParts) {
+  constructor(config: ServerConfig, parts: ServerParts) {
     this.#config = config
     this.#parts = parts
     this.schedule = this.#newSchedule()
@@ -55,7 +53,7 @@ export class BackupSwitch {
   }
 
   #newSchedule(): BackupSchedule | undefined {
-    const { backup: settings, dataDir, dataLogDir } = this.#config
-    return settings && new Schedule!({ ...this.#parts, settings, dataDir, dataLogDir })
+    const { backup: settings } = this.#config
+    return settings && create!(settings, this.#config, this.#parts)
   }
 }

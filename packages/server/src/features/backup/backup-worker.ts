@@ -1,11 +1,10 @@
 /** The entry point of the process that works on the backup directory. See `directory-process.ts`. */
 import { describeDiskError } from '../../disk/disk-full.ts'
-import { BackupDirectory } from './backup-directory.ts'
-import type { DirectorySettings } from './backup-medium.ts'
 import type { DirectoryCall, DirectoryReply } from './directory-process.ts'
+import { type DirectorySettings, openBackupDirectory } from './node-directory.ts'
 
 const bufferBytesMax = 4 * 1_048_576
-const directory = new BackupDirectory(JSON.parse(process.argv[2]!) as DirectorySettings)
+const directory = openBackupDirectory(JSON.parse(process.argv[2]!) as DirectorySettings)
 
 function send(reply: DirectoryReply): void {
   // If the server is gone, `disconnect` follows.

@@ -6,9 +6,10 @@
  * 2. No child is started while a killed one is still stuck in the kernel.
  */
 import { type ChildProcess, fork } from 'node:child_process'
+import { type BackupDirectory, type DirectoryCalls, DirectoryError } from '@quorate/backup'
+import { isBucketUrl } from '@quorate/config/internal'
 import { entryUrl } from '@quorate/protocol/internal'
-import type { BackupDirectory } from './backup-directory.ts'
-import type { DirectorySettings } from './backup-medium.ts'
+import type { DirectorySettings } from './node-directory.ts'
 
 export interface DirectoryCall {
   readonly id: number
@@ -23,17 +24,14 @@ export interface DirectoryReply {
   readonly problem?: string
 }
 
-export class DirectoryError extends Error {
-  override readonly name = 'DirectoryError'
-}
-
 const sourceFlags = ['--conditions=source', '--experimental-strip-types']
 /** The child shares the server's memory budget. It has no clients, so it can stop to collect its garbage. */
 const memoryFlags = ['--max-semi-space-size=1', '--single-threaded', '--expose-gc']
 /** Silence is counted in checks and not in time, so that a pause of this process is not mistaken for a hang. */
 const silentChecksMax = 30
 
-export class DirectoryProcess {
+export class DirectoryProcess implements DirectoryCalls {
+  readonly isBucket: boolean
   readonly #settings: DirectorySettings
   readonly #checkIntervalMs: number
   readonly #callsById = new Map<number, PromiseWithResolvers<unknown>>()
@@ -44,11 +42,11 @@ export class DirectoryProcess {
   #lastId = 0
 
   constructor(settings: DirectorySettings, checkIntervalMs = 1_000) {
+    this.isBucket = isBucketUrl(settings.directory)
     this.#settings = settings
     this.#checkIntervalMs = checkIntervalMs
   }
 
-  /** Calls start in order, and may overlap. @throws DirectoryError */
   async call<Name extends keyof BackupDirectory>(
     name: Name,
     ...args: Parameters<BackupDirectory[Name]>

@@ -1,9 +1,9 @@
 /** Scheduled backups. A reload can turn them on, and the schedule's code is loaded only then. */
+import type { ScheduledBackups } from '@quorate/backup'
 import type { FeatureWith } from '../../core/feature.ts'
 import type { ServerCore } from '../../core/server-core.ts'
 import type { MemoryView } from '../memory/feature.ts'
 import { BackupSwitch, loadBackups } from './backup-switch.ts'
-import type { ScheduledBackups } from './scheduled-backups.ts'
 
 export { loadBackups }
 

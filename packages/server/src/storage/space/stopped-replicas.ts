@@ -2,6 +2,7 @@
 import type { ServerConfig } from '@quorate/config'
 import { isSameFileSystem } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
+import { replyOf } from '@quorate/log/internal'
 import {
   DataDirectory,
   type Lack,
@@ -11,7 +12,6 @@ import {
   runTask,
   stoppedDataOf,
 } from '@quorate/replica/internal'
-import { replyOf } from '../../disk/background-files.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import { type Machine, spaceIn, type VolumeSpace } from '../../machine.ts'
 import type { DataProblem } from '../../monitoring/data-problems.ts'

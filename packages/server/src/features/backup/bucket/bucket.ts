@@ -7,23 +7,12 @@ import type {
   ListObjectsV2Request,
   S3,
 } from '@aws-sdk/client-s3'
+import { type BucketEntry, collect, type ObjectStore, type UploadOptions } from '@quorate/backup'
 import { BucketError } from './bucket-error.ts'
 import { S3Connection } from './s3-connection.ts'
 import { encryptionSetting } from './store-settings.ts'
 
-export interface BucketEntry {
-  /** Relative to the listed URL. That of a folder, or of a tool's folder marker, ends with a slash or is empty. */
-  readonly name: string
-  readonly bytes: number
-  readonly modifiedAtMs: number
-}
-
-export interface UploadOptions {
-  /** Needed above 78 GiB, where parts must be larger. */
-  readonly bytes?: number
-  /** Runs before the first part of a multipart upload is sent. */
-  readonly started?: (uploadId: string) => Promise<void>
-}
+type Chunks = Parameters<ObjectStore['upload']>[1]
 
 const partBytesMin = 8 * 1_048_576
 const partCountMax = 10_000
@@ -32,7 +21,7 @@ const concurrentDeletesMax = 16
 /** A long transfer survives a brief outage, which the SDK's own retries do not. */
 const retryPausesMs: readonly number[] = [1_000, 4_000, 10_000]
 
-export class Bucket {
+export class Bucket implements ObjectStore {
   readonly #s3: S3Connection
   #hasConditionalWrites = true
 
@@ -109,7 +98,7 @@ export class Bucket {
   /** Holds one part in memory. The object appears only if `source` ends without an error. Status 412 means that another exists. */
   async upload(
     url: string,
-    source: AsyncIterable<Uint8Array>,
+    source: Chunks,
     { bytes = 0, started }: UploadOptions = {},
   ): Promise<void> {
     const partBytes = Math.max(partBytesMin, Math.ceil(bytes / partCountMax))
@@ -206,12 +195,6 @@ export class Bucket {
   }
 }
 
-export async function collect<T>(source: AsyncIterable<T>): Promise<T[]> {
-  const items: T[] = []
-  for await (const item of source) items.push(item)
-  return items
-}
-
 function objectAt(url: string): { readonly Bucket: string; readonly Key: string } {
   const [, , bucket, ...segments] = url.split('/')
   return { Bucket: bucket!, Key: segments.join('/') }
@@ -230,7 +213,7 @@ async function withRetries<T>(request: () => Promise<T>, pausesMs = retryPausesM
 }
 
 /** Each part overwrites the previous one. */
-async function* partsOf(source: AsyncIterable<Uint8Array>, bytes: number): AsyncGenerator<Buffer> {
+async function* partsOf(source: Chunks, bytes: number): AsyncGenerator<Buffer> {
   const part = Buffer.allocUnsafe(bytes)
   let length = 0
   for await (const chunk of source)

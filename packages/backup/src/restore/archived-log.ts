@@ -1,0 +1,43 @@
+/** Lists the transactions that a scheduled backup has archived. */
+import { LogError, TxnLogReader } from '@quorate/log'
+import { archivedLogDirectory, type GroupZxids, type StoredBackup } from '@quorate/log/internal'
+import { checkpointZxidsIn } from '@quorate/partition/internal'
+import { JuteReader, OpCode, txnHeader, type Zxid } from '@quorate/protocol'
+import type { RestoreFiles } from './restore-ports.ts'
+
+export interface ArchivedTxn {
+  readonly zxid: Zxid
+  readonly timeMs: number
+  /** If it is a checkpoint of the root group: how far the data groups had committed just before it. */
+  readonly checkpoint: GroupZxids | undefined
+}
+
+export function groupsOf({ manifest }: StoredBackup): readonly number[] {
+  return Object.keys(manifest.ends).map(Number)
+}
+
+/** Ends where the manifest says that the log does, or before a missing or damaged file. */
+export function* archivedTxns(
+  { disk, platform }: RestoreFiles,
+  { path, manifest }: StoredBackup,
+  group: number,
+): Generator<ArchivedTxn> {
+  const directory = archivedLogDirectory(path, group)
+  const after = manifest.starts[group] ?? 0
+  const end = manifest.ends[group] ?? 0
+  let log: TxnLogReader | undefined
+  try {
+    log = new TxnLogReader({ disk, platform, directory, after, mayOverlap: true })
+    while (log.next() && log.zxid <= end) {
+      const reader = new JuteReader(log.bytes, log.start, log.end)
+      const { time, type } = txnHeader.decode(reader)
+      const isControl = group === 0 && type === OpCode.partition
+      const checkpoint = isControl ? checkpointZxidsIn(reader) : undefined
+      yield { zxid: log.zxid, timeMs: time, checkpoint }
+    }
+  } catch (error) {
+    if (!(error instanceof LogError)) throw error
+  } finally {
+    log?.close()
+  }
+}

@@ -1,0 +1,67 @@
+/** Loads the state at a point from a directory of scheduled backups. */
+import { snapshotName } from '@quorate/log'
+import { readFile, type StoredBackup } from '@quorate/log/internal'
+import { formatTime, ifReadable } from '@quorate/protocol/internal'
+import { archiveCutOf } from './archive-cut.ts'
+import { explainGap, hasHiddenGap } from './archive-gaps.ts'
+import { checkOrigin, chooseBackup, highestZxidOf } from './backup-choice.ts'
+import { checkClocks } from './clock-steps.ts'
+import { incompleteSnapshot, loadState } from './load-state.ts'
+import { describeRanges } from './restorable-times.ts'
+import type { RestorePoint, RestorePorts, RestoreSource } from './restore-ports.ts'
+
+/** The root, `/zookeeper`, and its `config` and `quota`. */
+const systemNodeCount = 4
+
+/**
+ * @param backups from `findBackups`, and not empty
+ * @throws BackupError, or the error of a port
+ */
+export async function loadScheduled(
+  backups: readonly StoredBackup[],
+  { toZxid, toTimeMs }: RestorePoint,
+  ports: RestorePorts,
+): Promise<RestoreSource> {
+  const { files, fetch, say, warn } = ports
+  const chosen = await chooseBackup(backups, { toZxid, toTimeMs }, ports)
+  const { path, manifest } = chosen
+  const { isPartitioned, zxid, ends } = manifest
+  say(`The backups can restore ${describeRanges(backups)}. Using ${path}.`)
+  await fetch(path, 'logs')
+  if (toTimeMs !== undefined) await checkClocks(chosen, backups, toTimeMs, ports)
+  await fetch(path, 'snapshot')
+  const logs = isPartitioned || ends[0]! > zxid ? [path] : []
+  const input = {
+    snapshot: `${path}/${snapshotName(zxid)}`,
+    logs,
+    directories: logs,
+    toZxid,
+    toTimeMs,
+    ...(isPartitioned && archiveCutOf(files, chosen, toTimeMs)),
+    completeZxids: ends,
+    isPartitioned,
+  }
+  // A snapshot that is truncated between two of its sections still has valid checksums.
+  const bytes = ifReadable(() => readFile(files.disk, input.snapshot, (file) => file.size()))
+  if (bytes === undefined && !files.disk.list(path).includes(snapshotName(zxid)))
+    throw incompleteSnapshot(input.snapshot, 'is missing')
+  if (bytes !== undefined && bytes < manifest.bytes)
+    throw incompleteSnapshot(input.snapshot, `has only ${bytes} of its ${manifest.bytes} bytes`)
+  try {
+    const { state, sourceZxid } = await loadState(input, ports)
+    const doubt = checkOrigin(chosen, backups, state.tree.znodes.count <= systemNodeCount)
+    if (doubt !== undefined) warn(doubt)
+    if (hasHiddenGap(files, chosen))
+      warn(
+        `A log file of ${path} is missing, so the restored state may lack writes from before the requested point. Copy the folder again, or name another backup.`,
+      )
+    const { newestChangeMs } = state.summary
+    if (newestChangeMs > (toTimeMs ?? Infinity))
+      warn(
+        `A clock was wrong: the snapshot is dated before the requested time, but has a change of ${formatTime(newestChangeMs)}. That change is restored too.`,
+      )
+    return { state, sourceZxid: Math.max(sourceZxid, highestZxidOf(backups)), folder: path }
+  } catch (error) {
+    throw explainGap(files, error, { backup: chosen, all: backups })
+  }
+}
