@@ -13,7 +13,7 @@ import { usPerMs } from './world.ts'
 export type { Cause } from './scheduler.ts'
 
 /** Virtual time 0 on every host's wall clock, in ms since 1970. */
-const epochWallMs = 1_700_000_000_000
+export const epochWallMs = 1_700_000_000_000
 
 /** The maximum clock drift in either direction, in parts per million. */
 export const driftPpmMax = 5_000

@@ -32,6 +32,8 @@ export interface RunRequest {
   readonly groups?: number | 'auto' | undefined
   /** Whether a partitioned run is a script that crashes one party at one step of a move or a close. */
   readonly crashesSteps?: boolean | undefined
+  /** Whether the servers take backups, and the ensemble is lost and restored. By default the seed decides. */
+  readonly backups?: boolean | undefined
   readonly storage?: StorageChoice | undefined
   readonly durationMs?: number | undefined
   /** The maximum number of events in the fault phase. */
@@ -147,10 +149,24 @@ async function runFaults(
   request: RunRequest,
   options: SimulationOptions,
 ): Promise<SimulationResult> {
-  if (request.partitions !== true) return simulateAsync(options)
-  return request.crashesSteps === true
-    ? (await import('./partitions/step-crash-run.ts')).simulateStepCrash(options)
-    : (await import('./partitions/partitioned-fleet.ts')).simulatePartitions(options)
+  if (request.partitions === true && request.crashesSteps === true)
+    return (await import('./partitions/step-crash-run.ts')).simulateStepCrash(options)
+  const simulate =
+    request.partitions === true
+      ? (await import('./partitions/partitioned-fleet.ts')).simulatePartitions
+      : simulateAsync
+  if (!hasBackups(request)) return simulate(options)
+  return (await import('./backups/backup-run.ts')).simulateWithBackups(options, simulate)
+}
+
+const backupChance = 0.15
+
+/** Like the features of clients, backups are drawn only for a run that asks for no other feature. */
+function hasBackups(request: RunRequest): boolean {
+  const { seed, backups, autopilot, workload } = request
+  if (autopilot === true) return false
+  const isOpen = workload === undefined && featureNames(request).length === 0
+  return backups ?? (isOpen && new Prng(`has backups ${seed}`).chance(backupChance))
 }
 
 /** The named drills, or by default those of the seed. A drill needs a fixed ensemble that tolerates a failure. */
@@ -178,6 +194,7 @@ export function argumentsOf(request: RunRequest): readonly string[] {
     ...(request.partitions === true ? ['--partitions'] : []),
     ...(request.crashesSteps === true ? ['--crash-steps'] : []),
     ...option('groups', request.groups),
+    ...(request.backups === undefined ? [] : [`--backups ${request.backups ? 'on' : 'off'}`]),
     ...option('consensus', request.consensus),
     ...option('storage', request.storage),
     ...option('voters', topology.voterCount),

@@ -40,6 +40,7 @@ import type { EnsembleOperator } from './server/ensemble-server.ts'
 import { EnsembleFleet, type Fleet, standaloneFleet } from './server/fleet.ts'
 import { createStandaloneDriver } from './server/standalone-driver.ts'
 import { type DriverFactory, StandaloneServer } from './server/standalone-server.ts'
+import type { Addition } from './simulation-addition.ts'
 import type { SimulationResult, Violation } from './simulation-result.ts'
 import type { StorageChoice } from './store/storage-choice.ts'
 import { drawTopology, type Topology, type TopologyOptions } from './topology.ts'
@@ -109,6 +110,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly createCheckers: (options: SimulationOptions) => readonly Checker[]
   /** Creates the servers of a topology whose code is loaded on demand, as partitioning is. */
   readonly createFleet?: (runner: Runner) => Fleet
+  /** Creates the backups of a run that has them. */
+  readonly createAddition?: (runner: Runner, fleet: Fleet, hasFaults: boolean) => Addition
   /** Gets every line of the event log. */
   readonly trace: LineSink | undefined
 }
@@ -176,6 +179,7 @@ class Simulation extends Runner {
   readonly #options: SimulationOptions
   readonly #topology: Topology
   readonly #fleet: Fleet
+  readonly #addition: Addition | undefined
   /** The clients that rest after `recoveryLoadMs`. */
   readonly #resting: readonly ClientProcess[]
   readonly #clients: readonly ClientProcess[]
@@ -202,7 +206,8 @@ class Simulation extends Runner {
       ...this.#createFloods(asked.floodClientCount === undefined ? lightFlood : heavyFlood),
     ]
     const tenants = this.#createTenants()
-    this.#clients = [...others, ...tenants]
+    this.#addition = options.createAddition?.(this, this.#fleet, faults.length > 0)
+    this.#clients = [...others, ...tenants, ...(this.#addition?.clients ?? [])]
     const restingEnd = featureNames(asked).length > 0 ? options.clientCount : others.length
     this.#resting = [...others.slice(1, restingEnd), ...tenants].filter(
       ({ host }) => !host.name.startsWith(readerName),
@@ -225,6 +230,7 @@ class Simulation extends Runner {
 
   async runAsync(): Promise<SimulationResult> {
     await this.drive(this.#phases())
+    if (this.violation === undefined) await this.#addition?.finish()
     return this.resultOf(this.#topology)
   }
 
@@ -236,12 +242,16 @@ class Simulation extends Runner {
     for (const client of this.#clients) client.start()
     if (fleet.isPrepared !== undefined) yield* this.#runFor(settleBoundMs, fleet.isPrepared)
     this.#nemesis.start()
+    this.#addition?.faultsBegin()
     yield* this.#runFor(durationMs, () => this.scheduler.step >= stepsMax)
 
     this.#nemesis.stop()
     fleet.faultsEnded?.()
+    this.#addition?.faultsEnded()
+    if (this.#addition?.endsAfterFaults === true) return
     this.world.observe({ type: 'faultsEnded', clients: this.#clients.map(({ host }) => host.name) })
     yield* this.#runWithoutFaults()
+    if (this.#addition !== undefined) yield* this.#awaitTarget(this.#addition)
 
     this.isSettling = true
     for (const client of this.#clients) client.stop()
@@ -276,6 +286,13 @@ class Simulation extends Runner {
     // The checkers of expiry need the rest of the time, but not the load, which would be half the cost of a run.
     for (const client of this.#resting) client.isResting = true
     yield* this.runUntil(startUs + calmMs * usPerMs, () => false)
+  }
+
+  *#awaitTarget(addition: Addition): Steps {
+    for (const client of this.#resting) client.isResting = true
+    yield* this.#runFor(settleBoundMs, () => addition.unmetTarget() === undefined)
+    const unmet = addition.unmetTarget()
+    if (unmet !== undefined) this.violate('liveness', `${unmet} within ${settleBoundMs} ms`)
   }
 
   /** Waits until the servers converge. Also runs before the final restart, which would mask a server that its peers have lost track of. */

@@ -54,6 +54,11 @@ faults, and checks the results. A seed produces the same run on every machine.`,
     partitions: {
       help: 'partition the tree, and keep moving subtrees between groups; changes the default clients and --duration-ms',
     },
+    backups: {
+      value: 'on|off',
+      choices: ['on', 'off'],
+      help: 'take scheduled backups, then lose and restore the ensemble twice (default: set by the seed)',
+    },
     groups: {
       value: 'N',
       read: groupsOf,
@@ -155,6 +160,7 @@ faults, and checks the results. A seed produces the same run on every machine.`,
         consensus: values.consensus,
         ...(storage !== undefined && { storage }),
         ...(autopilot && { autopilot }),
+        ...(values.backups !== undefined && { backups: values.backups === 'on' }),
         ...(partitions && { partitions, crashesSteps: values['crash-steps'], groups }),
         durationMs: values['duration-ms'],
         stepsMax: values.steps,
@@ -198,6 +204,7 @@ function checkCombination(given: Given): void {
   const conflicts = {
     standalone: ['voters', 'observers', 'consensus', 'autopilot'],
     partitions: ['autopilot', 'workload'],
+    backups: ['autopilot', 'crash-steps'],
   }
   for (const [name, others] of Object.entries(conflicts))
     for (const other of others)

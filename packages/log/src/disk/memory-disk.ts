@@ -156,6 +156,13 @@ export class MemoryDisk implements Disk {
     })
   }
 
+  /** Creates a hard link. Durable only after {@link syncNames}. */
+  link(from: string, to: string): void {
+    const file = this.#find(from)
+    if (this.has(to)) throw new Error(`the file ${to} exists`)
+    this.#changeNames(directoryOf(to), (names) => names.set(to, file))
+  }
+
   remove(path: string): void {
     this.#find(path)
     this.#changeNames(directoryOf(path), (names) => names.delete(path))

@@ -17,6 +17,7 @@ import type { HardState } from '@quorate/consensus'
 import type { EventType, SessionId, Txn, Zxid } from '@quorate/protocol'
 import type { Answer, Operation } from '../client/operation.ts'
 import type { Commit } from '../partitions/model/combined-history.ts'
+import type { BackupObservation } from './backup-observation.ts'
 import type { ConnectionObservation } from './connection-observation.ts'
 import type { DirectoryObservation } from './directory-observation.ts'
 import type { JoinObservation } from './join-observation.ts'
@@ -519,6 +520,7 @@ export interface Committing {
 }
 
 export type Observation =
+  | BackupObservation
   | Committing
   | Arrived
   | Connected

@@ -96,6 +96,10 @@ export class EnsembleServer extends Machine implements MemberListener {
     return this.#driver?.member.state === 'leading'
   }
 
+  get isDiskless(): boolean {
+    return this.#isDiskless
+  }
+
   get servesFromDisk(): boolean {
     return this.#role !== undefined && !this.#isDiskless && this.#dataLostAtUs === undefined
   }
@@ -437,7 +441,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       createMember: (port) => this.createMember(port, this.#memberOptions()),
     })
     driver.gate = this.gateOf(driver)
-    this.#driver = driver
+    this.#driver = this.driver = driver
     this.#armSync()
     driver.start(() => {
       this.recovered()

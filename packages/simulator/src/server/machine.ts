@@ -11,6 +11,7 @@ import type { Prng } from '../prng.ts'
 import { MachineStorage } from '../store/machine-storage.ts'
 import { InjectedReadError } from '../store/simulated-store.ts'
 import { usPerMs, type World } from '../world.ts'
+import type { SimulatedDriver } from './simulated-driver.ts'
 
 const downUsualMsMax = 600
 const longDownChance = 0.2
@@ -35,6 +36,9 @@ export abstract class Machine {
   readonly directory: SimulatedDirectory
   /** Whether the faults have ended. */
   isCalm = false
+  /** The driver of the latest process. */
+  driver: SimulatedDriver | undefined
+  onRecovered: (() => void) | undefined
   /** Whether the process is being restarted because of a full disk. */
   #isFull = false
   protected readonly world: World
@@ -197,6 +201,7 @@ export abstract class Machine {
   protected recovered(): void {
     this.disk.interruptNothing('process.crash-in-recovery')
     this.phase = 'serving'
+    this.onRecovered?.()
   }
 
   /** Schedules a power failure at the `count`-th disk operation from now for which `counts` is true. */

@@ -116,6 +116,15 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     return this.#loggedZxid
   }
 
+  /** Undefined if a test has substituted its own. */
+  get serverReplica(): ServerReplica | undefined {
+    return this.#replica instanceof ServerReplica ? this.#replica : undefined
+  }
+
+  get lastSnapshot(): SimulatedSnapshots['last'] {
+    return this.#snapshots.last
+  }
+
   protected get tree(): Tree {
     return this.#replica.tree
   }

@@ -36,6 +36,8 @@ export const standaloneSnapshotSettings: SnapshotSettings = {
 const sliceCountMax = 16
 
 export class SimulatedSnapshots {
+  /** The last snapshot that was written or has failed. */
+  last: { readonly path: string; readonly error: Error | undefined } | undefined
   readonly #parts: SnapshotParts
   #writer: SnapshotWriter | undefined
   #lastSnapshotBytes = 0
@@ -73,6 +75,7 @@ export class SimulatedSnapshots {
         if (this.#writer !== writer) return
         if (error === undefined && !isFinished) return this.#step(writer, ended)
         this.#writer = undefined
+        this.last = { path: writer.path, error }
         this.#lastSnapshotBytes = writer.writtenBytes
         if (error === undefined) host.note('wrote %', writer.path)
         else host.note('failed to write a snapshot: %', error.message)

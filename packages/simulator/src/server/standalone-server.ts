@@ -84,6 +84,7 @@ export class StandaloneServer extends Machine implements ProcessListener {
     })
     if (this.#createDriver !== createStandaloneDriver)
       return recoverTree(storage, driver, (tree) => this.#serveWithOwnDriver(tree, options))
+    this.driver = driver
     const store = this.storage.configure()
     const replica = new ServerReplica({ options, driver, storage: { ...storage, store } })
     driver.run(replica, () => {

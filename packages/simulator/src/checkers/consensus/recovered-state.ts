@@ -1,5 +1,6 @@
-import { purePlatform, type Zxid } from '@quorate/protocol'
+import { counterOf, purePlatform, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
+import type { Restored } from '../../history/backup-observation.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation } from '../../history/observation.ts'
 import { digestOf, type NodeView, type TreeView } from '../../history/tree-view.ts'
@@ -14,10 +15,11 @@ import { type Checker, committingTypes } from '../checker.ts'
  * 2. A state at the end of the history matches the model tree, node by node and session by session.
  * 3. The digest recorded in each transaction matches the tree's.
  * 4. At the end, all serving servers have the same state, which includes the whole history.
+ * 5. A restore of a backup gives the state at a committed transaction, or at the start of an epoch.
  */
 export class RecoveredState implements Checker {
   readonly name = 'recovered-state'
-  readonly reads: Checker['reads'] = [...committingTypes, 'digestMismatched', 'digest', 'settled']
+  readonly reads: Checker['reads'] = [...committingTypes, 'digestMismatched', 'digest', 'settled', 'restored']
   readonly #committed: CommittedTree
   readonly #hasModel: boolean
   readonly #cursor: CommittedCursor
@@ -56,6 +58,8 @@ export class RecoveredState implements Checker {
       case 'recovered':
       case 'loaded':
         return this.#compare(observation.server, observation.view)
+      case 'restored':
+        return observation.ensemble === 0 ? this.#restored(observation) : undefined
       case 'settled':
         return observation.isServing ? this.#settled(observation) : undefined
       default:
@@ -77,6 +81,13 @@ export class RecoveredState implements Checker {
       if (early.digest !== digest) return digestProblem({ ...early, zxid, expected: digest })
     }
     return undefined
+  }
+
+  #restored({ command, state }: Restored): string | undefined {
+    if (state === undefined) return undefined
+    if (!this.#digests.has(state.zxid) && counterOf(state.zxid) !== 0)
+      return `${command} ends at ${formatZxid(state.zxid)}, which has not been committed`
+    return this.#compareDigest({ server: command, ...state })
   }
 
   #settled({

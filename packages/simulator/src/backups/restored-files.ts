@@ -1,0 +1,28 @@
+/** Gives the servers of a new ensemble the files that `quorate restore` writes. */
+import { type ConsensusName, formatHardState, hardStateFileName, memberHardState } from '@quorate/consensus'
+import { MemoryDisk, rethrow, SnapshotWriter, writeSnapshot } from '@quorate/log'
+import { purePlatform, utf8Encode } from '@quorate/protocol'
+import { stateDirectory } from '../disk/file-damage.ts'
+import type { Machine } from '../server/machine.ts'
+import type { Restoration } from './backup-inspector.ts'
+
+/** @param engine undefined for a standalone server */
+export function installRestored(
+  machines: readonly Machine[],
+  { state, epoch }: Restoration,
+  engine: ConsensusName | undefined,
+): void {
+  const files = new MemoryDisk()
+  const write = (name: string, text: string): void =>
+    files.install(`${stateDirectory}/${name}`, utf8Encode(text))
+  state.enterEpoch(epoch)
+  const options = { platform: purePlatform }
+  writeSnapshot(new SnapshotWriter(files, stateDirectory, state.openImage(), options), rethrow)
+  if (engine === 'zab') for (const name of ['acceptedEpoch', 'currentEpoch']) write(name, `${epoch}`)
+  else if (engine !== undefined) {
+    const clusterId = epoch.toString(16).padStart(16, '0')
+    write(hardStateFileName, formatHardState(memberHardState({ engine, clusterId, epoch })))
+  }
+  for (const { disk } of machines)
+    for (const path of files.paths) disk.install(path, files.contents(path))
+}
