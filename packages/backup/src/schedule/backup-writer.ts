@@ -116,11 +116,12 @@ export class BackupWriter {
       const repeated = previous && repeatedTimes(previous, this.#parts.clock.wallMs)
       const isRepeated = repeated !== undefined && manifest.fromMs <= repeated.untilMs
       backup = { path, manifest: { ...manifest, sequence, ...(isRepeated && { repeated }) } }
-      await this.#inTurn(() => this.#add(backup))
     } catch (error) {
       await this.#call('remove', path).catch(() => {})
       throw error
     }
+    // A manifest whose write fails may still appear, so from here on the files stay.
+    await this.#inTurn(() => this.#add(backup))
     // The schedule reports a failure, because it archives again soon.
     await this.archive().catch(() => {})
     return backup
@@ -140,7 +141,9 @@ export class BackupWriter {
   /** Only one piece of work at a time may change `#open`. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const working = this.#archiving.then(work)
-    this.#archiving = working.catch(() => {})
+    this.#archiving = working.catch((error: unknown) => {
+      this.#isStale ||= error instanceof DirectoryError
+    })
     return working
   }
 
@@ -191,20 +194,15 @@ export class BackupWriter {
   }
 
   async #archive({ idleMs, inspectMs }: Pace): Promise<number> {
-    try {
-      if (!this.#isStale) await this.#inspect(inspectMs)
-      if (this.#isStale || this.#parts.lineage.proven === undefined) await this.#reopen()
-      let bytes = 0
-      for (const backup of this.#open!) bytes += await this.#extend(backup, idleMs)
-      const newest = this.#open!.at(-1)
-      this.#open = this.#open!.filter(
-        (each) => each === newest || each.manifest.untilMs < newest!.manifest.fromMs,
-      )
-      return bytes
-    } catch (error) {
-      this.#isStale ||= error instanceof DirectoryError
-      throw error
-    }
+    if (!this.#isStale) await this.#inspect(inspectMs)
+    if (this.#isStale || this.#parts.lineage.proven === undefined) await this.#reopen()
+    let bytes = 0
+    for (const backup of this.#open!) bytes += await this.#extend(backup, idleMs)
+    const newest = this.#open!.at(-1)
+    this.#open = this.#open!.filter(
+      (each) => each === newest || each.manifest.untilMs < newest!.manifest.fromMs,
+    )
+    return bytes
   }
 
   async #inspect(intervalMs: number): Promise<void> {

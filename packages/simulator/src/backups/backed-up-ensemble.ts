@@ -112,7 +112,11 @@ export class BackedUpEnsemble implements Addition, StoreListener {
   manifestWritten(backup: StoredBackup): void {
     const { scheduler } = this.#runner
     const { store, ensembleByHistory } = this.#site
-    ensembleByHistory.set(backup.manifest.history, this.#plan.number)
+    const { history } = backup.manifest
+    const { number } = this.#plan
+    if (!ensembleByHistory.has(history) && [...ensembleByHistory.values()].includes(number))
+      this.#runner.world.reported('BACKUPS histories begun anew')
+    ensembleByHistory.set(history, number)
     const calm = this.#calm
     const offersTime = backup.manifest.fromMs <= backup.manifest.untilMs
     const isGood = offersTime && !store.damagedPaths.has(backup.path)

@@ -79,12 +79,14 @@ export class BackupInspector {
       const { code, message } = outcome
       world.scheduler.note('operator', '% is refused: %', command, message)
       world.reported(`BACKUPS refusals with ${code}`)
+      const isDamaged = candidates.some(({ path }) => damagedPaths.has(path))
+      const attempt = { ensemble: ensembleOf(meant), command, toTimeMs, isDamaged }
+      const histories = new Set(candidates.map(({ manifest }) => manifest.history))
+      const ensembles = Array.from(histories, (history) => ensembleByHistory.get(history)!)
+      world.observe({ type: 'restoreRefused', ...attempt, code, message, ensembles })
       // The refusal tells the operator to name one history.
       if (code === 'BACKUP_AMBIGUOUS' && named === store.directory)
         return await this.#restore({ ...trial, named: historyFolderOf(meant.path) })
-      const isDamaged = candidates.some(({ path }) => damagedPaths.has(path))
-      const attempt = { ensemble: ensembleOf(meant), command, toTimeMs, isDamaged }
-      world.observe({ type: 'restoreRefused', ...attempt, code, message })
       return undefined
     }
     const { state, folder, epoch, warnings } = outcome

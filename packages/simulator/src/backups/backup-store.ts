@@ -66,8 +66,11 @@ export class BackupStore {
     this.disk = new FolderDisk({ random: () => random.next() })
   }
 
+  /** Those that `quorate backup --list` shows. */
   get backups(): readonly StoredBackup[] {
-    return findBackups(this.disk, this.directory).backups
+    return findBackups(this.disk, this.directory).backups.filter(({ path, manifest }) =>
+      this.disk.has(`${path}/${snapshotName(manifest.zxid)}`),
+    )
   }
 
   /** Call it after a file has been written or removed. */
@@ -103,11 +106,7 @@ export class BackupStore {
   #removed(path: string, { manifest, endsMs }: Written): void {
     this.#writtenByPath.delete(path)
     this.withdrawnMs.push(...endsMs)
-    const remaining = this.backups.filter(
-      (other) =>
-        other.manifest.history === manifest.history &&
-        this.disk.has(`${other.path}/${snapshotName(other.manifest.zxid)}`),
-    )
+    const remaining = this.backups.filter((other) => other.manifest.history === manifest.history)
     const offeredTime = manifest.untilMs >= manifest.fromMs
     const remainingCount = remaining.length
     this.listener?.manifestRemoved({ type: 'backupRemoved', path, offeredTime, remainingCount })

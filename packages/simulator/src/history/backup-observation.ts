@@ -53,6 +53,8 @@ export interface RestoreRefused extends RestoreAttempt {
   readonly type: 'restoreRefused'
   readonly code: string
   readonly message: string
+  /** For each of the named histories, the number of its ensemble. */
+  readonly ensembles: readonly number[]
 }
 
 export interface Restored extends RestoreAttempt {

@@ -28,6 +28,7 @@ interface EnsembleHistory {
  * 3. With a write, it has all that were acknowledged before that one was sent. Wrong clocks excuse only the groups of a partitioned tree.
  * 4. Once the archive has caught up after the faults, the latest state has all earlier writes, whatever the clocks say.
  * 5. An offered time is refused only if a clock was wrong, or a fault has deleted a file. In that case the restore may instead warn.
+ * 6. The operator must name one history only if a clock was wrong, an ensemble has several, or the tree is empty.
  */
 export class RestoredStates implements Checker {
   readonly name = 'restored-states'
@@ -72,7 +73,12 @@ export class RestoredStates implements Checker {
   }
 
   #refused(refusal: RestoreRefused): string | undefined {
-    const { ensemble, command, toTimeMs, isDamaged, code, message } = refusal
+    const { ensemble, command, toTimeMs, isDamaged, code, message, ensembles } = refusal
+    if (code === 'BACKUP_AMBIGUOUS' && ensembles.length > 1) {
+      const hasBegunAnew = new Set(ensembles).size < ensembles.length
+      const isEmpty = message.includes('is empty')
+      if (hasBegunAnew || isEmpty || this.#ensembles.some(hasWrongClock)) return undefined
+    }
     if (code === 'BACKUP_LOG_GAP' && isDamaged) return undefined
     const isTimeUnclear = toTimeMs !== undefined && hasWrongClock(this.#ensembles[ensemble]!)
     if (code === 'BACKUP_POINT_UNREACHABLE' && isTimeUnclear) return undefined
