@@ -27,6 +27,7 @@ async function writerWith(committed: (number | 'gap' | 'down')[], failing = new 
     calls.push([name, ...(name === 'append' ? [args[1]] : Object.values(ends))].join(' '))
     if (name === 'append') state.committed = state.afterAppend ?? state.committed
     if (failing.has(name)) return Promise.reject(new DirectoryError('full'))
+    if (name === 'isWhole') return Promise.resolve(!failing.has('files'))
     return Promise.resolve(name === 'begin' ? '/b' : undefined)
   }
   const starts = { 0: 5, 1: 5, 2: 5 }
@@ -97,6 +98,24 @@ it('removes a backup that cannot be stored, and no older one', async () => {
   failing.add('store')
   await assert.rejects(writer.take(), /full/)
   assert.deepEqual(calls, ['newest', 'begin', 'store', 'release', 'remove'])
+})
+
+it('keeps the files of a backup whose manifest may have been written', async () => {
+  const { writer, calls, failing } = await writerWith([5, 5, 5])
+  failing.add('writeManifest')
+  await assert.rejects(writer.take(), /full/)
+  assert.equal(calls.at(-1), 'writeManifest 5 5 5')
+})
+
+it('counts its log files, and ends a backup that has lost one', async () => {
+  const { writer, calls, failing } = await writerWith([7, 5, 5])
+  const pace = { idleMs: 0, inspectMs: 0 }
+  await writer.archive(pace)
+  assert.deepEqual(writer.newest?.manifest.logFiles?.[0], { count: 1, zxid: 7 })
+  assert.deepEqual(calls.splice(0), ['isWhole', 'append 0', 'writeManifest 7 5 5'])
+  failing.add('files')
+  await writer.archive(pace)
+  assert.deepEqual(calls, ['isWhole', 'newest', 'ended'])
 })
 
 it('adds no backup if the data was replaced while it was taken', async () => {

@@ -1,5 +1,5 @@
 /** Chooses the backup to restore from the directory of scheduled backups. Each refusal names what can be restored. */
-import { BackupError, restoreEpochMargin, snapshotName } from '@quorate/log'
+import { BackupError, restoreEpochMargin } from '@quorate/log'
 import { compareZxids, type StoredBackup } from '@quorate/log/internal'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
 import { formatTime } from '@quorate/protocol/internal'
@@ -15,13 +15,12 @@ type Backups = readonly StoredBackup[]
 export async function chooseBackup(
   backups: Backups,
   { toZxid, toTimeMs }: RestorePoint,
-  ports: RestorePorts,
+  { files, fetch }: RestorePorts,
 ): Promise<StoredBackup> {
-  const { files, fetch } = ports
   const histories = historiesOf(backups)
   checkSuccession(histories, toTimeMs !== undefined)
   if (toZxid !== undefined) return chooseByZxid(backups, toZxid)
-  if (toTimeMs === undefined) return await chooseLatest(histories.at(-1)!, ports)
+  if (toTimeMs === undefined) return histories.at(-1)!.toSorted(byProgress).at(-1)!
   // A backup during which the clock jumped ahead also claims the times that were skipped. The nearest start is the true one.
   const covering = backups
     .toSorted((a, b) => a.manifest.fromMs - b.manifest.fromMs)
@@ -36,19 +35,6 @@ export async function chooseBackup(
     'BACKUP_POINT_UNREACHABLE',
     `The backups do not cover ${formatTime(toTimeMs)}. They can restore ${describeRanges(backups)}. Pass such a time, or omit --to-time for the latest state. If each member has its own backup directory, copy them all into one.`,
   )
-}
-
-/** A manifest that reached a bucket late can outlive the rest of a failed backup. It has never offered a time, so it is passed over. */
-async function chooseLatest(history: Backups, { files, fetch, warn }: RestorePorts): Promise<StoredBackup> {
-  const ranked = history.toSorted(byProgress)
-  for (const backup of ranked.slice(1).toReversed()) {
-    const { path, manifest } = backup
-    if (manifest.fromMs <= manifest.untilMs) return backup
-    await fetch(path, 'snapshot')
-    if (files.disk.list(path).includes(snapshotName(manifest.zxid))) return backup
-    warn(`Cannot use ${path}: its snapshot is missing.`)
-  }
-  return ranked[0]!
 }
 
 function historiesOf(backups: Backups): readonly Backups[] {

@@ -14,15 +14,16 @@ import type { RestorePoint, RestorePorts, RestoreSource } from './restore-ports.
 const systemNodeCount = 4
 
 /**
- * @param backups from `findBackups`, and not empty
+ * @param found from `findBackups`, and not empty
  * @throws BackupError, or the error of a port
  */
 export async function loadScheduled(
-  backups: readonly StoredBackup[],
+  found: readonly StoredBackup[],
   { toZxid, toTimeMs }: RestorePoint,
   ports: RestorePorts,
 ): Promise<RestoreSource> {
   const { files, fetch, say, warn } = ports
+  const backups = await withoutRemains(found, ports)
   const chosen = await chooseBackup(backups, { toZxid, toTimeMs }, ports)
   const { path, manifest } = chosen
   const { isPartitioned, zxid, ends } = manifest
@@ -60,8 +61,24 @@ export async function loadScheduled(
       warn(
         `A clock was wrong: the snapshot is dated before the requested time, but has a change of ${formatTime(newestChangeMs)}. That change is restored too.`,
       )
-    return { state, sourceZxid: Math.max(sourceZxid, highestZxidOf(backups)), folder: path }
+    return { state, sourceZxid: Math.max(sourceZxid, highestZxidOf(found)), folder: path }
   } catch (error) {
     throw explainGap(files, error, { backup: chosen, all: backups })
   }
+}
+
+/** A manifest that reaches a bucket late can outlive the rest of a failed backup. It has never offered a time, so it is passed over. */
+async function withoutRemains(
+  found: readonly StoredBackup[],
+  { files, fetch, warn }: RestorePorts,
+): Promise<readonly StoredBackup[]> {
+  const remains: StoredBackup[] = []
+  for (const backup of found.filter(({ manifest }) => manifest.untilMs < manifest.fromMs)) {
+    const { path, manifest } = backup
+    await fetch(path, 'snapshot')
+    if (!files.disk.list(path).includes(snapshotName(manifest.zxid))) remains.push(backup)
+  }
+  if (remains.length === found.length) return found
+  for (const { path } of remains) warn(`Cannot use ${path}: its snapshot is missing.`)
+  return found.filter((backup) => !remains.includes(backup))
 }

@@ -98,6 +98,28 @@ test('a missing or damaged log is refused with the range that is left', async ()
   }
 })
 
+test('a restore warns of a missing log file that only the manifest shows', async () => {
+  const { directory, newest } = copy()
+  const noticesWith = async (count: number): Promise<string> => {
+    const manifest = { ...backupsIn(newest)[0].manifest, logFiles: { 0: { count, zxid: 7 } } }
+    fs.writeFileSync(join(newest, 'backup.json'), JSON.stringify(manifest))
+    return (await runTool(run, [directory, join(scratch, 'unused'), '--dry-run'])).notices.join()
+  }
+  const { length } = fs.readdirSync(join(newest, 'version-2'))
+  assert.doesNotMatch(await noticesWith(length), /is missing/)
+  assert.match(await noticesWith(length + 1), /A log file of .* is missing/)
+})
+
+test('the lone manifest of a failed backup is passed over, but not one that has offered a time', async () => {
+  const { directory, newest } = copy()
+  const { manifest } = backupsIn(newest)[0]
+  fs.rmSync(join(newest, snapshotName(manifest.zxid)))
+  assert.match(await restore(directory), /is missing.*BACKUP_DAMAGED/)
+  const failed = { ...manifest, untilMs: manifest.fromMs - 1, ends: manifest.starts }
+  fs.writeFileSync(join(newest, 'backup.json'), JSON.stringify(failed))
+  assert.equal(await restore(directory), '2 in 1000')
+})
+
 test('a backup that is incomplete or of a newer format is not used', async () => {
   const { directory, newest } = copy()
   fs.writeFileSync(join(newest, 'backup.json'), '{"format":2}')

@@ -79,7 +79,13 @@ export class BackedUpEnsemble implements Addition, StoreListener {
     this.#inspector = new BackupInspector({ world, store, ensembleByHistory })
     const hosts = fleet.machines.map(({ host }) => host)
     const requestBackup = (): void => this.#requestBackup()
-    this.#troubles = new BackupTroubles({ world, store, hosts, trueOffsetMs: plan.offsetMs, requestBackup })
+    this.#troubles = new BackupTroubles({
+      world,
+      store,
+      hosts,
+      trueOffsetMs: plan.offsetMs,
+      requestBackup,
+    })
     this.clients = this.#createWriters()
     this.#prepare()
   }
@@ -158,7 +164,8 @@ export class BackedUpEnsemble implements Addition, StoreListener {
     if (restoration !== undefined) installRestored(machines, restoration, ensemble?.consensus)
     for (const machine of machines) {
       machine.host.wallOffsetMs = offsetMs
-      machine.onRecovered = () => machine.host.after(0, 'input', 'starts its backups', () => this.#start(machine))
+      machine.onRecovered = () =>
+        machine.host.after(0, 'input', 'starts its backups', () => this.#start(machine))
     }
   }
 
@@ -175,7 +182,10 @@ export class BackedUpEnsemble implements Addition, StoreListener {
       return process.isRunning ? ask(network, this.#random, question) : new Promise<never>(() => {})
     }
     const own = { world, machine, driver, replica, settings: this.#settings, store, hasLinks }
-    const process: BackupProcess = new BackupProcess({ ...own, ask: this.#fleet.ensemble && askMember })
+    const process: BackupProcess = new BackupProcess({
+      ...own,
+      ask: this.#fleet.ensemble && askMember,
+    })
     this.#processByMachine.set(machine, process)
     this.#runner.spawn(process.schedule.start())
   }
@@ -199,7 +209,12 @@ export class BackedUpEnsemble implements Addition, StoreListener {
     const areas = isPartitioned ? [...lastingUnits, '/shared'] : ['']
     const workload = new Marks(world.random.fork('marks'), this.#plan.number, areas)
     const pace = { depthMax: 1, burstChance: 0.3, thinkMostMs: isPartitioned ? 80 : 200 }
-    const settings = { servers: this.#fleet.clientHosts, sessionTimeoutMs: 2_000, acceptsReadOnly: false, ...pace }
+    const settings = {
+      servers: this.#fleet.clientHosts,
+      sessionTimeoutMs: 2_000,
+      acceptsReadOnly: false,
+      ...pace,
+    }
     return ['marker1', 'marker2'].map((name) => {
       const host = new Host(name, scheduler)
       network.addHost(host)
@@ -222,7 +237,12 @@ export class BackedUpEnsemble implements Addition, StoreListener {
       this.#runner.spawn(this.#inspect())
       this.#inspectSoon()
     }
-    this.#runner.scheduler.after(this.#random.below(inspectionPauseUsMax), 'operator', 'inspects the backups', inspect)
+    this.#runner.scheduler.after(
+      this.#random.below(inspectionPauseUsMax),
+      'operator',
+      'inspects the backups',
+      inspect,
+    )
   }
 
   async #inspect(): Promise<void> {

@@ -71,7 +71,8 @@ export class BackupInspector {
     const all = store.backups
     const candidates = all.filter(({ path }) => `${path}/`.startsWith(`${named}/`))
     const damagedPaths = new Set(store.damagedPaths)
-    const ensembleOf = ({ manifest }: StoredBackup): number => ensembleByHistory.get(manifest.history)!
+    const ensembleOf = ({ manifest }: StoredBackup): number =>
+      ensembleByHistory.get(manifest.history)!
     const command = `restore ${named}${toTimeMs === undefined ? '' : ` --to-time ${toTimeMs}`}`
     if (candidates.length === 0) return undefined
     const outcome = await tryRestore(store, trial).catch(asRefusal)
@@ -96,7 +97,12 @@ export class BackupInspector {
       .filter((it) => it.history === used.manifest.history && it.fromMs <= it.untilMs)
     const marks = new Set([...viewTree(state.tree).nodes.keys()].filter(isMark))
     const { lastZxid: zxid } = state.tree
-    world.scheduler.note('operator', '% uses %', command, `${folder} ${JSON.stringify(used.manifest)}`)
+    world.scheduler.note(
+      'operator',
+      '% uses %',
+      command,
+      `${folder} ${JSON.stringify(used.manifest)}`,
+    )
     world.reported('BACKUPS trial restores')
     world.observe({
       type: 'restored',

@@ -66,7 +66,11 @@ export class BackupProcess {
       dataDir: dataDirectory,
       directory: this.directory,
       memory: { structureBytes: 65_536 },
-      snapshots: { disk, findObstacle: () => Promise.resolve(undefined), take: () => this.#takeSnapshot() },
+      snapshots: {
+        disk,
+        findObstacle: () => Promise.resolve(undefined),
+        take: () => this.#takeSnapshot(),
+      },
     })
   }
 
@@ -85,8 +89,13 @@ export class BackupProcess {
       partitions: node && { node, openImage: () => openConsistentImage(node) },
       health: {
         get canBackUp() {
-          if (!isRunning() || member?.isDiskless === true || node?.replicaState === 'loading') return false
-          return replica.isServing && replica.state !== 'read-only' && !replica.inspection.isTreeContradicted
+          if (!isRunning() || member?.isDiskless === true || node?.replicaState === 'loading')
+            return false
+          return (
+            replica.isServing &&
+            replica.state !== 'read-only' &&
+            !replica.inspection.isTreeContradicted
+          )
         },
       },
       log: {
@@ -106,7 +115,12 @@ export class BackupProcess {
     const { host } = this.#parts.machine
     const after: BackupEnvironment['after'] = (delayMs, run) =>
       this.isRunning
-        ? host.after(delayMs * usPerMs, delayMs > 0 ? 'timer' : 'input', 'continues its backups', run)
+        ? host.after(
+            delayMs * usPerMs,
+            delayMs > 0 ? 'timer' : 'input',
+            'continues its backups',
+            run,
+          )
         : { cancel() {} }
     return {
       get wallMs() {

@@ -14,10 +14,20 @@ export interface Question {
   readonly timeoutMs: number
 }
 
-export function ask(network: Network, random: Prng, question: Question): Promise<object | NoAnswer> {
+export function ask(
+  network: Network,
+  random: Prng,
+  question: Question,
+): Promise<object | NoAnswer> {
   const { from, to, schedule, fields, timeoutMs } = question
   const { promise, resolve } = Promise.withResolvers<object | NoAnswer>()
-  const timer = from.after(timeoutMs * usPerMs, 'timer', 'gets no answer from %', () => resolve('silent'), to.name)
+  const timer = from.after(
+    timeoutMs * usPerMs,
+    'timer',
+    'gets no answer from %',
+    () => resolve('silent'),
+    to.name,
+  )
   const livesAtStart = [from.life, to.life].join()
   const send = (sender: Host, receiver: Host, what: string, arrive: () => void): void => {
     if ([from.life, to.life].join() !== livesAtStart) return
@@ -30,7 +40,8 @@ export function ask(network: Network, random: Prng, question: Question): Promise
     send(to, from, 'gets the answer to % from %', () => resolve(JSON.parse(text) as object))
   }
   if (schedule === undefined) answer('unreachable')
-  else send(from, to, 'gets the question % from %', () => void answerOf(schedule, fields).then(answer))
+  else
+    send(from, to, 'gets the question % from %', () => void answerOf(schedule, fields).then(answer))
   return promise.finally(() => timer.cancel())
 }
 

@@ -13,7 +13,12 @@ import { noApplications } from '../client/applications.ts'
 import type { Fault } from '../faults/fault.ts'
 import { allFaults } from '../faults/nemesis.ts'
 import { Prng } from '../prng.ts'
-import { simulateAsync, simulationDefaults, type SimulationOptions, type SimulationResult } from '../simulation.ts'
+import {
+  simulateAsync,
+  simulationDefaults,
+  type SimulationOptions,
+  type SimulationResult,
+} from '../simulation.ts'
 import { BackedUpEnsemble, type BackupSite, type EnsemblePlan } from './backed-up-ensemble.ts'
 import type { Restoration } from './backup-inspector.ts'
 import { BackupStore } from './backup-store.ts'
@@ -39,7 +44,13 @@ export async function simulateWithBackups(
   // The checkers must know of every wrong clock, so the faults of the backups replace those of the nemesis.
   const faults = options.faults.filter(({ name }) => !name.startsWith('clock.'))
   const hasFaults = faults.length > 0
-  const plan = { number: 0, offsetMs: 0, restoration: undefined, hasFaults, isDestroyedEarly: false }
+  const plan = {
+    number: 0,
+    offsetMs: 0,
+    restoration: undefined,
+    hasFaults,
+    isDestroyedEarly: false,
+  }
   let last = await runEnsemble(site, plan, { ...options, faults }, simulateFirst)
   let { result } = last
   let highestEpoch = 0
@@ -48,7 +59,10 @@ export async function simulateWithBackups(
     if (result.violation !== undefined || restoration === undefined) break
     // The manual asks for --epoch if a restored ensemble has left no backups.
     if (![...site.ensembleByHistory.values()].includes(number - 1))
-      restoration = { ...restoration, epoch: Math.max(restoration.epoch, highestEpoch + restoreEpochMargin) }
+      restoration = {
+        ...restoration,
+        epoch: Math.max(restoration.epoch, highestEpoch + restoreEpochMargin),
+      }
     highestEpoch = restoration.epoch
     const offsetMs = result.virtualMs + number * downtimeMs
     const next = { number, offsetMs, restoration, hasFaults, isDestroyedEarly: random.chance(0.6) }
@@ -68,7 +82,10 @@ async function runEnsemble(
   const result = await simulate({
     ...options,
     createAddition: (runner, fleet, hasFaults) =>
-      (ensemble = new BackedUpEnsemble(runner, fleet, site, { ...plan, hasFaults: plan.hasFaults && hasFaults })),
+      (ensemble = new BackedUpEnsemble(runner, fleet, site, {
+        ...plan,
+        hasFaults: plan.hasFaults && hasFaults,
+      })),
   })
   return { result, restoration: ensemble?.restoration }
 }

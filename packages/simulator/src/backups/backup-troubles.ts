@@ -41,16 +41,23 @@ export class BackupTroubles {
       [0.3, () => this.#stepClocks()],
       [0.25, () => this.#loseLogFile()],
     ]
-    this.#troubles = shares.filter(([chance]) => random.chance(chance)).map(([, trouble]) => trouble)
+    this.#troubles = shares
+      .filter(([chance]) => random.chance(chance))
+      .map(([, trouble]) => trouble)
   }
 
   start(): void {
     if (this.#troubles.length === 0) return
     const { scheduler } = this.#parts.world
-    this.#next = scheduler.after(this.#random.below(pauseUsMax), 'nemesis', 'troubles the backups', () => {
-      this.#random.pick(this.#troubles)()
-      this.start()
-    })
+    this.#next = scheduler.after(
+      this.#random.below(pauseUsMax),
+      'nemesis',
+      'troubles the backups',
+      () => {
+        this.#random.pick(this.#troubles)()
+        this.start()
+      },
+    )
   }
 
   stop(): void {
@@ -73,7 +80,8 @@ export class BackupTroubles {
   }
 
   #stall(): void {
-    this.#parts.store.conditions.stallUs = this.#random.between(stallMs.least, stallMs.most) * usPerMs
+    this.#parts.store.conditions.stallUs =
+      this.#random.between(stallMs.least, stallMs.most) * usPerMs
   }
 
   #stepClocks(): void {

@@ -1,5 +1,10 @@
 /** Gives the servers of a new ensemble the files that `quorate restore` writes. */
-import { type ConsensusName, formatHardState, hardStateFileName, memberHardState } from '@quorate/consensus'
+import {
+  type ConsensusName,
+  formatHardState,
+  hardStateFileName,
+  memberHardState,
+} from '@quorate/consensus'
 import { MemoryDisk, rethrow, SnapshotWriter, writeSnapshot } from '@quorate/log'
 import { purePlatform, utf8Encode } from '@quorate/protocol'
 import { stateDirectory } from '../disk/file-damage.ts'
@@ -18,7 +23,8 @@ export function installRestored(
   state.enterEpoch(epoch)
   const options = { platform: purePlatform }
   writeSnapshot(new SnapshotWriter(files, stateDirectory, state.openImage(), options), rethrow)
-  if (engine === 'zab') for (const name of ['acceptedEpoch', 'currentEpoch']) write(name, `${epoch}`)
+  if (engine === 'zab')
+    for (const name of ['acceptedEpoch', 'currentEpoch']) write(name, `${epoch}`)
   else if (engine !== undefined) {
     const clusterId = epoch.toString(16).padStart(16, '0')
     write(hardStateFileName, formatHardState(memberHardState({ engine, clusterId, epoch })))

@@ -23,13 +23,17 @@ export class SimulatedBucket implements ObjectStore {
     this.#parts = parts
   }
 
-  async *list(url: string, { isRecursive }: { readonly isRecursive?: boolean } = {}): AsyncGenerator<BucketEntry> {
+  async *list(
+    url: string,
+    { isRecursive }: { readonly isRecursive?: boolean } = {},
+  ): AsyncGenerator<BucketEntry> {
     const { disk } = this.#parts.store
     await this.#request('lists', url)
     const below = disk.pathsBelow(url).map((path) => path.slice(url.length + 1))
     const names = isRecursive ? below : below.map((name) => name.replace(/\/.*/, '/'))
     // No run lasts long enough for a folder to count as abandoned.
-    for (const name of [...new Set(names)].toSorted()) yield { name, bytes: 0, modifiedAtMs: Infinity }
+    for (const name of [...new Set(names)].toSorted())
+      yield { name, bytes: 0, modifiedAtMs: Infinity }
   }
 
   async size(url: string): Promise<number | undefined> {
@@ -100,7 +104,15 @@ export class SimulatedBucket implements ObjectStore {
     if (!random.chance(store.conditions.lostReplyChance)) return apply(this)
     world.reported('BACKUPS lost replies')
     if (random.chance(0.5)) apply(this)
-    else world.scheduler.after(random.below(lateUsMax), 'store', 'belatedly % %', () => apply({}), what, url)
+    else
+      world.scheduler.after(
+        random.below(lateUsMax),
+        'store',
+        'belatedly % %',
+        () => apply({}),
+        what,
+        url,
+      )
     throw new Error('the store did not reply')
   }
 }

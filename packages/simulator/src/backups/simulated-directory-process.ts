@@ -83,7 +83,12 @@ export class SimulatedDirectoryProcess implements DirectoryCalls {
       ? new BucketMedium(new SimulatedBucket({ world, store, random, travel }), serverDisk)
       : this.#fileMedium(travel, clock)
     const { directory } = store
-    const child: BackupDirectory = new BackupDirectory({ directory, serverId, medium, environment: clock })
+    const child: BackupDirectory = new BackupDirectory({
+      directory,
+      serverId,
+      medium,
+      environment: clock,
+    })
     return child
   }
 

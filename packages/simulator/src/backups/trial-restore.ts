@@ -1,5 +1,10 @@
 /** Runs the decisions of `quorate restore` on a copy of the store, so that later writes of the servers do not disturb it. */
-import { chooseEpoch, highestZxidAround, loadScheduled, type RestorePorts } from '@quorate/backup/restore'
+import {
+  chooseEpoch,
+  highestZxidAround,
+  loadScheduled,
+  type RestorePorts,
+} from '@quorate/backup/restore'
 import type { BackupState } from '@quorate/log'
 import { findBackups, manifestName } from '@quorate/log/internal'
 import { purePlatform } from '@quorate/protocol'
@@ -22,7 +27,10 @@ export interface TrialOutcome {
 const newMachines = { highestEpoch: 0, hasData: false, isWholeEnsemble: true, isJoined: false }
 
 /** @throws BackupError */
-export async function tryRestore(store: BackupStore, { named, toTimeMs }: TrialRequest): Promise<TrialOutcome> {
+export async function tryRestore(
+  store: BackupStore,
+  { named, toTimeMs }: TrialRequest,
+): Promise<TrialOutcome> {
   const { disk, fetch } = mirrorOf(store)
   const warnings: string[] = []
   const ports: RestorePorts = {

@@ -1,6 +1,7 @@
 import { accessFaults } from './faults/access.ts'
 import { admissionFaults } from './faults/admission.ts'
 import { autopilotFaults } from './faults/autopilot.ts'
+import { backupFaults } from './faults/backups.ts'
 import { broadcastFaults } from './faults/broadcast.ts'
 import { clientFaults } from './faults/client.ts'
 import { durabilityFaults } from './faults/durability.ts'
@@ -49,4 +50,5 @@ export const allPlantedFaults: readonly PlantedFault[] = [
   ...removalFaults,
   ...streamFaults,
   ...partitionFaults,
+  ...backupFaults,
 ]

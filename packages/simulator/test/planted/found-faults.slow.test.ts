@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { allPlantedFaults } from './all-planted-faults.ts'
+import { backupFaults } from './faults/backups.ts'
 import { partitionFaults } from './faults/partitions.ts'
 import { removalFaults } from './faults/removals.ts'
 import { search } from './seed-search.ts'
@@ -20,7 +21,9 @@ const unbudgetedNames = new Set(
 )
 
 /** These have a test and a budget of their own. */
-const separateNames = new Set([...partitionFaults, ...removalFaults].map(({ name }) => name))
+const separateNames = new Set(
+  [...backupFaults, ...partitionFaults, ...removalFaults].map(({ name }) => name),
+)
 
 function shortSearches(): readonly { readonly name: string; readonly seedCount: number }[] {
   const found = Object.entries(readResults())

@@ -51,6 +51,8 @@ export interface PlantedFault {
   readonly hasAutopilot?: boolean
   /** The runs are those of `--partitions`. */
   readonly hasPartitions?: boolean
+  /** The runs are those of `--backups on`. Otherwise none has backups, which cost time. */
+  readonly hasBackups?: boolean
   /** A scripted race that takes the place of the random partitioned runs. */
   readonly race?: Race | undefined
   /** The runs are those of `--workload`. */

@@ -144,6 +144,7 @@ export async function search(
         race: fault.race,
         autopilot: fault.hasAutopilot,
         partitions: fault.hasPartitions,
+        backups: fault.hasBackups === true,
         storage: fault.storage,
         workload: fault.workload,
         faultNames: fault.faultNames,

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { BackupSchedule, DirectoryError } from '@quorate/backup'
 import { ZooKeeper } from '@quorate/client'
+import { parseLogName } from '@quorate/log'
 import { findBackups, type StoredBackup } from '@quorate/log/internal'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 import { until } from '../../../../../harness/wait.ts'
@@ -72,6 +73,27 @@ test('a restart continues the backup, and other data begins a new history', opti
   const [a, b, own] = backupsIn(directory)
   assert.deepEqual([a, b], [continued, newest])
   assert.notEqual(own.manifest.history, newest.manifest.history)
+})
+
+test('a backup that loses a log file from its middle is replaced', options, async (t) => {
+  const directory = temporaryDirectory()
+  const server = await start(t, directory, temporaryDirectory(), 'quorate.backup.interval=40s')
+  await server.log.until('BACKUP_SAVED')
+  const [{ path }] = backupsIn(directory)
+  const logsOf = (): string[] =>
+    fs.readdirSync(join(path, 'version-2')).filter((name) => name.startsWith('log.'))
+  while (logsOf().length < 3) {
+    const { length } = logsOf()
+    await server.write()
+    await until(() => logsOf().length > length, { timeoutMs: 30_000 })
+  }
+  assert.ok(!server.log.lines.some(({ code }) => code === 'BACKUP_ARCHIVE_ENDED'))
+  const middle = logsOf().toSorted((a, b) => parseLogName(a)! - parseLogName(b)!)[1]
+  fs.rmSync(join(path, 'version-2', middle))
+  assert.match((await server.log.until('BACKUP_ARCHIVE_ENDED')).message, /have been deleted/)
+  await until(() => backupsIn(directory).length === 2, { timeoutMs: 60_000 })
+  const [damaged, replacement] = backupsIn(directory)
+  assert.equal(replacement.manifest.history, damaged.manifest.history)
 })
 
 test('an unusable directory is reported, and used once it works', options, async (t) => {

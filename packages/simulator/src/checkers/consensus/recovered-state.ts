@@ -19,7 +19,13 @@ import { type Checker, committingTypes } from '../checker.ts'
  */
 export class RecoveredState implements Checker {
   readonly name = 'recovered-state'
-  readonly reads: Checker['reads'] = [...committingTypes, 'digestMismatched', 'digest', 'settled', 'restored']
+  readonly reads: Checker['reads'] = [
+    ...committingTypes,
+    'digestMismatched',
+    'digest',
+    'settled',
+    'restored',
+  ]
   readonly #committed: CommittedTree
   readonly #hasModel: boolean
   readonly #cursor: CommittedCursor
