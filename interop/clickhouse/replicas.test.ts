@@ -47,9 +47,9 @@ for (const consensus of consensusEngines)
       const options = { name: `r${index}`, ...ports, tcpPorts, zooKeeperPorts }
       replicas.push(stack.use(await ClickHouseServer.start(options)))
     }
-    await replicas[0].query(createTable('events'))
+    await replicas[0]!.query(createTable('events'))
     // In this version, such an ALTER times out after a lost session, also on Apache ZooKeeper.
-    await replicas[1].query('ALTER TABLE default.events ON CLUSTER both ADD COLUMN v UInt64')
+    await replicas[1]!.query('ALTER TABLE default.events ON CLUSTER both ADD COLUMN v UInt64')
 
     let rowCount = 0
     const insert = async (): Promise<void> => {
@@ -66,7 +66,7 @@ for (const consensus of consensusEngines)
         until(() => insert().then(() => restart.isDone), patience),
       ])
       await repeat(
-        replicas[kill % 2],
+        replicas[kill % 2]!,
         createTable(`after${kill}`).replace('TABLE', '$& IF NOT EXISTS'),
       )
     }
@@ -74,8 +74,8 @@ for (const consensus of consensusEngines)
     for (const replica of replicas) await repeat(replica, 'SYSTEM SYNC REPLICA events')
     const parts = `SELECT count() FROM system.parts WHERE table = 'events' AND active`
     // This has no effect while a background merge runs.
-    const merge = (): Promise<void> => repeat(replicas[0], 'OPTIMIZE TABLE events FINAL')
-    await until(() => merge().then(async () => (await replicas[0].query(parts)) === '1'), patience)
+    const merge = (): Promise<void> => repeat(replicas[0]!, 'OPTIMIZE TABLE events FINAL')
+    await until(() => merge().then(async () => (await replicas[0]!.query(parts)) === '1'), patience)
     for (const replica of replicas) {
       await repeat(replica, 'SYSTEM SYNC REPLICA events')
       assert.equal(

@@ -31,6 +31,7 @@ async function differences({ ui }: Shared): Promise<void> {
     configuration: [administrator],
   })
   const [first, second, , fourth] = ensemble.members
+  assert.ok(first && second && fourth)
   const port = await freePort()
   for (const [member, settings] of [
     [first, { 'admin.enableServer': 'true', 'admin.serverPort': String(port) }],
@@ -97,7 +98,7 @@ async function secured({ ui }: Shared): Promise<void> {
     '--port',
     String(securePort),
   ])
-  const passphrase = /client-ann\.p12 .* password (\w+)/.exec(output)![1]
+  const passphrase = /client-ann\.p12 .* password (\w+)/.exec(output)![1]!
   const lines = [
     `dataDir=${file('data')}`,
     'admin.forceHttps=true',

@@ -51,7 +51,7 @@ async function colours(shared: Shared, zk: ZooKeeper): Promise<void> {
   for (const [name, value, coloured] of [
     ['yaml', '# The shop\nshop:\n  title: "<img src=x>"\n  replicas: 3\n', 'replicas:'],
     ['xml', '<?xml version="1.0"?>\n<script a="1">alert(1)</script><!-- note -->', 'a'],
-  ]) {
+  ] as const) {
     await zk.create(`/${name}`, value)
     const page = await openNode(shared, `/${name}`)
     await shownValue(page).locator('.hljs-attr').getByText(coloured, { exact: true }).waitFor()
@@ -127,9 +127,9 @@ async function memberDown({ ui }: Shared): Promise<void> {
   await using ensemble = await startEnsemble(3, { admin: true })
   const zk = await ensemble.client()
   await zk.create('/app/config', 'value', { createParents: true })
-  await ensemble.members[2].kill()
+  await ensemble.members[2]!.kill()
   await ensemble.settled()
-  const page = await ui.open(`${ensemble.members[0].adminUrl}/#/tree?path=/app`)
+  const page = await ui.open(`${ensemble.members[0]!.adminUrl}/#/tree?path=/app`)
   const dialog = await preview(page, 'Copy')
   await dialog.getByText('This creates 2 of 2 nodes').waitFor()
   await screenshot(page, 'copy')
