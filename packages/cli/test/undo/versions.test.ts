@@ -116,6 +116,67 @@ test('an older value gets an unused version, also with a change of type', async 
   assert.equal((await undo('/o', '--to-time', time)).applied, false)
 })
 
+test('a path that was deleted twice gets a version above that of either node', async () => {
+  for (const [path, first, second, expected] of [
+    ['/twice-rising', 11, 50, 51],
+    ['/twice-falling', 50, 11, 51],
+  ] as const) {
+    await plant(path, first - 1)
+    const time = await mark()
+    await zk.set(path, 'new')
+    await zk.delete(path)
+    await plant(path, second, 'other')
+    await zk.delete(path)
+    await undo(path, '--to-time', time)
+    assert.deepEqual(await read(path), ['old', expected])
+  }
+})
+
+test('a version that another value has had is not reused, even if that value was restored since', async () => {
+  await plant('/tie', 1)
+  const oldTime = await mark()
+  await zk.delete('/tie')
+  await zk.create('/tie')
+  await zk.set('/tie', 'other')
+  const otherTime = await mark()
+  await zk.delete('/tie')
+  await undo('/tie', '--to-time', otherTime)
+  assert.deepEqual(await read('/tie'), ['other', 1])
+  await zk.delete('/tie')
+  await undo('/tie', '--to-time', oldTime)
+  assert.deepEqual(await read('/tie'), ['old', 2])
+})
+
+test('a repeat skips a node that came back with a raised version and was then changed or deleted', async () => {
+  await plant('/raised', 3)
+  const target = ['--deleted', '--to-zxid', hex(raw.lastZxid)]
+  await raw.delete('/raised')
+  await plant('/raised', 8, 'other')
+  await zk.delete('/raised')
+  await undo('/raised', ...target)
+  assert.deepEqual(await read('/raised'), ['old', 9])
+  await zk.set('/raised', 'newer')
+  assert.deepEqual((await undo('/raised', ...target)).conflicts, [])
+  await zk.delete('/raised')
+  await undo('/raised', ...target)
+  assert.equal(await zk.exists('/raised'), null)
+})
+
+test('a node does not count as restored because an undo gave its path an older value', async () => {
+  await plant('/passed', 2, 'older')
+  const time = await mark()
+  const { mzxid } = await zk.set('/passed', 'old')
+  const target = ['--deleted', '--to-zxid', hex(mzxid)]
+  await raw.delete('/passed')
+  await zk.create('/passed', 'other')
+  await undo('/passed', '--to-time', time)
+  assert.deepEqual(await read('/passed'), ['older', 4])
+  await assert.rejects(undo('/passed', ...target), /a newer node has its name/)
+  await zk.delete('/passed')
+  await undo('/passed', ...target)
+  assert.deepEqual(await read('/passed'), ['old', 5])
+})
+
 test('re-created empty nodes get their versions, which a repeat and a reversal respect', async () => {
   await plant('/p', 40)
   await plant('/p/ids', 2_500, '')

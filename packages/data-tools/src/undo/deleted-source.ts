@@ -36,6 +36,17 @@ interface Aftermath extends Pick<States, 'live'> {
   readonly countersByQueue: ReadonlyMap<string, readonly Change[]>
 }
 
+interface TracedRun {
+  readonly run: Run
+  readonly point: Point
+  /** The paths of the run's nodes, without the ephemeral ones. */
+  readonly paths: ReadonlySet<string>
+  readonly ancestors: ReadonlySet<string>
+  /** The `versionKey` of each version that an earlier undo may have given to a node. */
+  readonly restoredVersions: ReadonlySet<string>
+}
+
+const versionKey = (path: string, version: number): string => `${version} ${path}`
 const queueOf = ({ path }: Change): string => (isMarker(path) ? parentOf(path) : path)
 
 /** @throws UndoError */
@@ -151,41 +162,24 @@ async function readRun(history: HistorySource, run: Run, point: Point): Promise<
   const { limit, backup } = history.options
   checkCount({ size: run.nodeCount }, limit, run.valueBytes)
   const paths = new Set<string>()
-  const lastVersions = new Set<string>()
+  const restoredVersions = new Set<string>()
   const isDenied = await history.after(point, (change) => {
     if (!isInRun(run, change)) return
     if (change.stat.ephemeralOwner === 0n) paths.add(change.path)
     else ephemerals.push(change)
-    if (change.stat.version !== 0) lastVersions.add(`${change.stat.version} ${change.path}`)
+    if (change.stat.version !== 0)
+      restoredVersions.add(versionKey(change.path, change.stat.version))
   })
   if (isDenied) throw denied(`all changes in ${scope.top}`)
   const ancestors = ancestorsOf([...paths, ...ephemerals.map(({ path }) => path)], scope)
   const live = await readLive(zk, [...paths, ...ancestors], undefined, limit)
-  const found: Change[] = []
-  const counters: Change[] = []
-  let bytes = 0
-  await history.after(point, (change) => {
-    const { path, type, stat, value } = change
-    if (type === ChangeType.deleted && ancestors.has(queueOf(change))) counters.push(change)
-    if (stat.ephemeralOwner !== 0n || !(paths.has(path) || ancestors.has(path))) return
-    // An undo writes a value with its last version. Under an older leader, it is version 0, or version 1 of an unwritten parent.
-    const before = versionBefore(change)
-    const mayEndReturn =
-      type === ChangeType.changed &&
-      stat.mzxid !== stat.czxid &&
-      (!isAbove(before, 1) || lastVersions.has(`${before} ${path}`))
-    if (type !== ChangeType.deleted && !mayEndReturn) return
-    checkCount({ size: found.push(change) / 4 }, limit, (bytes += value?.length ?? 0))
-  })
-  const changesByPath = Map.groupBy(oldestFirst(found), ({ path }) => path)
-  for (const [path, changes] of changesByPath) {
-    const at = changes.findIndex((it) =>
-      paths.has(path) ? isInRun(run, it) : it.type === ChangeType.deleted,
-    )
-    const later = changes.slice(at + 1).filter(({ flags }) => flags !== ChangeFlag.unreadable)
-    if (at < 0) changesByPath.delete(path)
-    else changesByPath.set(path, [changes[at]!, ...later])
-  }
+  const traced = { run, point, paths, ancestors, restoredVersions }
+  let later = await readLaterChanges(history, traced)
+  // The history is read newest first, so a raised version is known only after the change that overwrote it has been passed.
+  const knownCount = restoredVersions.size
+  for (const key of raisedVersionsOf(later.changesByPath)) restoredVersions.add(key)
+  if (restoredVersions.size > knownCount) later = await readLaterChanges(history, traced)
+  const { changesByPath } = later
   const needed = [...changesByPath.values()].flat()
   await fillValues(history, needed)
   const missing = needed.filter(isMissing)
@@ -200,5 +194,54 @@ async function readRun(history: HistorySource, run: Run, point: Point): Promise<
     )
       Object.assign(change, { flags: 0, value: node.value })
   }
-  return { live, changesByPath, countersByQueue: Map.groupBy(oldestFirst(counters), queueOf) }
+  return { live, ...later }
+}
+
+async function readLaterChanges(
+  history: HistorySource,
+  { run, point, paths, ancestors, restoredVersions }: TracedRun,
+): Promise<Omit<Aftermath, 'live'>> {
+  const { limit } = history.options
+  const found: Change[] = []
+  const counters: Change[] = []
+  const overwriteByPath = new Map<string, Change>()
+  // Only a transaction's first write of a node shows the earlier value and version. A later one may have raised the version.
+  const laterWrites = new Set<Change>()
+  let bytes = 0
+  await history.after(point, (change) => {
+    const { path, type, stat, value } = change
+    if (type === ChangeType.deleted && ancestors.has(queueOf(change))) counters.push(change)
+    if (stat.ephemeralOwner !== 0n || !(paths.has(path) || ancestors.has(path))) return
+    const next = overwriteByPath.get(path)
+    if (type === ChangeType.changed && next?.zxid === change.zxid) laterWrites.add(next)
+    // An undo writes a value with one of `restoredVersions`. Under an older leader, it is version 0, or version 1 of an unwritten parent.
+    const before = versionBefore(change)
+    const mayEndReturn =
+      type === ChangeType.changed &&
+      stat.mzxid !== stat.czxid &&
+      (!isAbove(before, 1) || restoredVersions.has(versionKey(path, before)))
+    if (type !== ChangeType.deleted && !mayEndReturn) return
+    if (mayEndReturn) overwriteByPath.set(path, change)
+    checkCount({ size: found.push(change) / 4 }, limit, (bytes += value?.length ?? 0))
+  })
+  const relevant = found.filter((change) => !laterWrites.has(change))
+  const changesByPath = Map.groupBy(oldestFirst(relevant), ({ path }) => path)
+  for (const [path, changes] of changesByPath) {
+    const at = changes.findIndex((it) =>
+      paths.has(path) ? isInRun(run, it) : it.type === ChangeType.deleted,
+    )
+    const later = changes.slice(at + 1).filter(({ flags }) => flags !== ChangeFlag.unreadable)
+    if (at < 0) changesByPath.delete(path)
+    else changesByPath.set(path, [changes[at]!, ...later])
+  }
+  return { changesByPath, countersByQueue: Map.groupBy(oldestFirst(counters), queueOf) }
+}
+
+/** An undo passes the version of a later node at the path, if that version is not lower than the restored node's. */
+function* raisedVersionsOf(changesByPath: Aftermath['changesByPath']): Generator<string> {
+  for (const [path, [deletion, ...later]] of changesByPath)
+    for (const { type, stat } of later) {
+      const isPassed = type === ChangeType.deleted && !isAbove(deletion!.stat.version, stat.version)
+      if (isPassed && stat.version !== 0) yield versionKey(path, (stat.version + 1) | 0)
+    }
 }

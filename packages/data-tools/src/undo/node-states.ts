@@ -86,9 +86,14 @@ export function isAbove(version: number, other: number): boolean {
   return version >>> 0 > other >>> 0
 }
 
-/** The Stat with the higher version, or else the first. */
+/**
+ * The Stat with the higher version, or else the first. At equal versions, a restored copy gives way to a node that a client has
+ * written, because only that node shows that the version was used for another value.
+ */
 export function higherOf(first: Stat | undefined, second: Stat): Stat {
-  return first === undefined || isAbove(second.version, first.version) ? second : first
+  if (first === undefined || isAbove(second.version, first.version)) return second
+  const givesWay = first.mzxid === first.czxid && second.mzxid !== second.czxid
+  return second.version === first.version && givesWay ? second : first
 }
 
 /** The version for an earlier value. It passes that of a later node at the path, unless that node was itself a restored copy. */
