@@ -1,6 +1,6 @@
 /** What the tests of `quorate undo` share. */
 import assert from 'node:assert/strict'
-import type { ZooKeeper } from '@quorate/client'
+import type { Acl, ZooKeeper } from '@quorate/client'
 import { unless } from '@quorate/client/internal-core'
 import { inParallel, type UndoReport } from '@quorate/data-tools/undo'
 import { until } from '../../../../harness/wait.ts'
@@ -24,19 +24,35 @@ export function advisedUndo(message: string, dataDirectory: string): string[] {
   return [...words.replace('DATADIR', dataDirectory).split(' '), '--yes']
 }
 
+export interface StoredNode {
+  readonly value: string | null
+  readonly acl: readonly Acl[]
+  readonly version: number
+  /** Undefined if the server cannot report node types. */
+  readonly type: unknown
+}
+
+/** The nodes of a subtree by path. The map is empty if the root does not exist. */
+export async function nodesOf(zk: ZooKeeper, root: string): Promise<Map<string, StoredNode>> {
+  const nodeByPath = new Map<string, StoredNode>()
+  await zk.sync()
+  await inParallel((await unless(zk.subtree(root), 'NoNode')) ?? [], async (path) => {
+    const [bytes, { acl, stat }, type] = await Promise.all([
+      zk.get(path, { codec: 'bytes' }),
+      zk.getAcl(path),
+      unless(zk.nodeType(path), 'Unimplemented'),
+    ])
+    const value = bytes && Buffer.from(bytes).toString()
+    nodeByPath.set(path, { value, acl, version: stat.version, type })
+  })
+  return nodeByPath
+}
+
 /** The value, ACL and type of each node. */
 export async function stateOf(zk: ZooKeeper, root: string): Promise<Map<string, string>> {
   const state = new Map<string, string>()
-  await zk.sync()
-  await inParallel((await unless(zk.subtree(root), 'NoNode')) ?? [], async (path) => {
-    const type = unless(zk.nodeType(path), 'Unimplemented')
-    const [value, { acl }] = await Promise.all([
-      zk.get(path, { codec: 'bytes' }),
-      zk.getAcl(path),
-      type,
-    ])
-    state.set(path, JSON.stringify([value && Buffer.from(value).toString(), acl, await type]))
-  })
+  for (const [path, { value, acl, type }] of await nodesOf(zk, root))
+    state.set(path, JSON.stringify([value, acl, type]))
   return state
 }
 
