@@ -128,6 +128,20 @@ test('any earlier state of a randomly changed subtree comes back', async () => {
   }
 })
 
+test('a node that an undo has deleted comes back without the interim ACL', async () => {
+  const acl = [of('app', Perms.read | Perms.admin), of('other')]
+  await zk.create('/interim')
+  const time = await mark()
+  for (const path of ['/interim/a', '/interim/a/b', '/interim/a/b/c', '/interim/d'])
+    await zk.create(path, path, { acl })
+  const state = await stateOf(zk, '/interim')
+  await undone('/interim', time, ...as('app'))
+  assert.deepEqual(await zk.children('/interim'), [])
+  const flags = ['--yes', '--server', server.connectString, ...as('root')]
+  assert.equal((await runTool(run, ['/interim', '--deleted', ...flags])).code, 0)
+  await assertState(zk, '/interim', state)
+})
+
 test('ephemeral nodes are neither restored nor removed, and missing ancestors come back alone', async () => {
   for (const path of ['/e', '/e/in', '/e/sibling']) await zk.create(path, path)
   await zk.create('/e/in/gone', '', { ephemeral: true })

@@ -11,6 +11,7 @@ import { hasCode, unless } from '@quorate/client/internal-core'
 import { assertInvariant, type MultiOp } from '@quorate/protocol'
 import {
   type Client,
+  depthOf,
   inParallel,
   isAbove,
   itemOf,
@@ -77,16 +78,35 @@ export class UndoWriter {
     const replaced = new Set<Step>()
     for (const it of steps)
       if (it.deletes && (it.creates || replaced.has(it.parent!))) replaced.add(it)
-    await this.#write([...replaced].toReversed(), true)
+    await this.#delete([...replaced].toReversed())
     await this.#write(
       steps.filter((it) => it.creates || overwrites(it) || it.sequence > 0),
       false,
     )
-    await this.#write(steps.filter((it) => it.deletes && !replaced.has(it)).toReversed(), true)
+    await this.#delete(steps.filter((it) => it.deletes && !replaced.has(it)).toReversed())
     await inParallel(
       steps.filter((it) => it.sequence > 0 || it.changes.includes('acl') || this.#interim.has(it)),
       (step) => this.#finish(step),
     )
+  }
+
+  /** The history records a deleted node's last ACL for later undos, so a node loses its interim ACL once its children are gone. */
+  async #delete(childrenFirst: readonly Step[]): Promise<void> {
+    const opened = childrenFirst.filter((step) => this.#interim.has(step))
+    const openedByDepth = Map.groupBy(opened, ({ path }) => depthOf(path))
+    let remaining = childrenFirst
+    for (const depth of [...openedByDepth.keys()].toSorted((a, b) => b - a)) {
+      const deeper = remaining.filter(({ path }) => depthOf(path) > depth)
+      remaining = remaining.filter(({ path }) => depthOf(path) <= depth)
+      await this.#write(deeper, true)
+      await inParallel(openedByDepth.get(depth)!, async (step) => {
+        const { problem } = step
+        if (await this.#setAcl(step, step.live!.acl)) this.#interim.delete(step)
+        // The delete reports a concurrent change, and accepts that the servers have deleted an empty container.
+        step.problem = problem
+      })
+    }
+    await this.#write(remaining, true)
   }
 
   async #write(planned: readonly Step[], isDeleting: boolean): Promise<void> {
