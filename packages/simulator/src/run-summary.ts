@@ -65,6 +65,7 @@ export class RunSummary {
       ...this.#countsOf('AUTOPILOT', 'autopilot'),
       ...this.#countsOf('PARTITIONS', 'partitions'),
       ...this.#countsOf('STORE', 'stores'),
+      ...this.#countsOf('LAYOUT', 'directory layouts'),
       ...this.#countsOf('DRILL', 'recovery drills'),
       `faults: ${describe(this.#faultHits)}`,
       ...(missed.length > 0 ? [`faults without effect: ${missed.join(', ')}`] : []),

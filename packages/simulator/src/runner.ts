@@ -25,6 +25,7 @@ export interface RunnerOptions {
   readonly storage?: StorageChoice | undefined
   readonly isJournalOff?: boolean | undefined
   readonly hasKeeperApi?: boolean | undefined
+  readonly hasLogDirectory?: boolean | undefined
   readonly variesServers?: boolean | undefined
   readonly hasBursts?: boolean | undefined
   readonly isCrowded?: boolean | undefined
@@ -74,6 +75,7 @@ export class Runner {
       storage,
       isJournalOff,
       hasKeeperApi,
+      hasLogDirectory: options.hasLogDirectory,
       variesServers,
       hasBursts,
       isCrowded: options.isCrowded,
@@ -82,6 +84,7 @@ export class Runner {
       reported: (code, count = 1) => this.#reported(code, count),
     }
     this.network = new Network(this.world)
+    if (options.hasLogDirectory === true) this.#reported('LAYOUT separate dataLogDir', 1)
   }
 
   get violation(): Violation | undefined {

@@ -172,6 +172,12 @@ function hasKeeperApi({ seed, workload }: SimulationOptions): boolean {
   return workload === undefined ? seed % 7 === 0 : workload === 'keeper'
 }
 
+/** Two seeds in five have a separate `dataLogDir`. A substituted standalone driver knows only one directory. */
+function hasLogDirectory({ seed, variesServers, createDriver }: SimulationOptions): boolean {
+  const isPossible = variesServers === true && createDriver === createStandaloneDriver
+  return isPossible && new Prng(`seed ${seed}`).fork('log directory').chance(0.4)
+}
+
 class Simulation extends Runner {
   readonly #options: SimulationOptions
   readonly #topology: Topology
@@ -184,7 +190,12 @@ class Simulation extends Runner {
 
   constructor(asked: SimulationOptions) {
     const options = { ...asked, ...drawFeatures(asked) }
-    super({ ...options, isJournalOff: isJournalOff(options), hasKeeperApi: hasKeeperApi(options) })
+    super({
+      ...options,
+      isJournalOff: isJournalOff(options),
+      hasKeeperApi: hasKeeperApi(options),
+      hasLogDirectory: hasLogDirectory(options),
+    })
     const { world, network } = this
     const { faults } = options
     const consensus = options.topology.isStandalone === true ? 'zab' : options.consensus

@@ -27,7 +27,7 @@ export const resumeBytes: number = 16 * unitBytes
 export const undoAgeMsMax = 1_500
 
 export function parsePath(path: string): Pick<FileView, 'path' | 'kind' | 'zxid' | 'repair'> {
-  const name = path.replace(/^\/data\/(version-2\/|store\/tree\.1\/)?/, '')
+  const name = path.replace(/^\/(data|txlog)\/(version-2\/|store\/tree\.1\/)?/, '')
   return {
     path,
     kind: name.startsWith('changes/') ? 'journal' : name.replaceAll(/\.[\da-f]+\b/g, ''),

@@ -41,7 +41,8 @@ export class SimulatedPort implements DirectoryPort {
     const { disk } = parts
     this.#parts = parts
     const history = parts.isJournalOff ? { bytesMax: 0 } : undefined
-    this.config = { ...parts.retention, history, dataDir: dataDirectory, dataLogDir: dataDirectory }
+    const places = { dataDir: dataDirectory, dataLogDir: disk.logDirectory }
+    this.config = { ...parts.retention, history, ...places }
     this.report = parts.report
     const calls: Partial<Disk> = {
       background: { ...disk.background, call: (call, done) => this.#call(call, done) },

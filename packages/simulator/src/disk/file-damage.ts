@@ -1,10 +1,10 @@
 /** Damages the files of a server, as a failing disk or a careless operator would. */
-import { type DataFile, listLogs, listSnapshots } from '@quorate/log'
+import { type DataFile, listLogs, listSnapshots, versionDirectory } from '@quorate/log'
 import { repairNoteName } from '@quorate/log/internal'
 import { counterOf } from '@quorate/protocol'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
-import type { SimulatedDisk } from './simulated-disk.ts'
+import { dataDirectory, type SimulatedDisk } from './simulated-disk.ts'
 
 export const damageKinds = [
   'disk.bit-flip',
@@ -16,8 +16,12 @@ export type DamageKind = (typeof damageKinds)[number]
 
 export const stateDirectory = '/data/version-2'
 
+export function logsOn(disk: SimulatedDisk): readonly DataFile[] {
+  return listLogs(disk, versionDirectory(disk.logDirectory))
+}
+
 function replayedLogs(disk: SimulatedDisk): readonly DataFile[] {
-  const logs = listLogs(disk, stateDirectory)
+  const logs = logsOn(disk)
   const after = listSnapshots(disk, stateDirectory)[0]?.zxid ?? 0
   const first = logs.findLastIndex(({ zxid }) => zxid <= after + 1)
   return logs.slice(Math.max(first, 0))
@@ -39,12 +43,13 @@ export function damageFiles(
   { kind, isMarkCurrent }: { readonly kind: DamageKind; readonly isMarkCurrent: boolean },
   random: Prng,
 ): string | undefined {
-  const logs = listLogs(disk, stateDirectory)
+  const logs = logsOn(disk)
   const [snapshot] = listSnapshots(disk, stateDirectory)
   const replayed = replayedLogs(disk).map(({ path }) => path)
   const endingEpochs = logsEndingEpochs(disk)
   const small = disk.paths.filter((path) => /(Epoch|consensusState|durableMark)$/.test(path))
-  const all = disk.paths.filter((path) => path.startsWith('/data/'))
+  const roots = [dataDirectory, disk.logDirectory]
+  const all = disk.paths.filter((path) => roots.some((root) => path.startsWith(`${root}/`)))
   const groups = [replayed.slice(-1), replayed.slice(-1), replayed, endingEpochs, endingEpochs]
   groups.push(snapshot === undefined ? [] : [snapshot.path], ...(isMarkCurrent ? [small, all] : []))
   const choices = groups.filter((paths) => paths.length > 0)

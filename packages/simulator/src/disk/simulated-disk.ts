@@ -41,10 +41,15 @@ export const calmDisk: Readonly<DiskConditions> = {
   capacityBytes: Infinity,
 }
 
-/** dataDir and dataLogDir of every simulated server. */
+/** The dataDir of every simulated server. */
 export const dataDirectory = '/data'
-/** Files move between these. A rename is atomic, so an fsync of either folder makes it durable. */
-const linkedFolders = ['/data/version-2', '/data/undo-1']
+/** The dataLogDir in the runs that have a separate one. It is on the same volume. */
+export const separateLogDirectory = '/txlog'
+/** Files move between the folders of each pair. A rename is atomic, so an fsync of either folder makes it durable. */
+const linkedFolders = [dataDirectory, separateLogDirectory].map((root) => [
+  `${root}/version-2`,
+  `${root}/undo-1`,
+])
 
 /** An action that runs in place of an operation's completion, or just before it. */
 interface Interruption {
@@ -58,6 +63,8 @@ interface Interruption {
 
 export class SimulatedDisk implements Disk {
   readonly conditions: DiskConditions
+  /** The server's dataLogDir. */
+  readonly logDirectory: string
   /** Called when a directory's entries have become durable. */
   onDirectorySynced: ((directory: string) => void) | undefined
   /** A call takes effect when it completes. */
@@ -79,6 +86,7 @@ export class SimulatedDisk implements Disk {
   readonly #host: Host
   readonly #world: World
   readonly #random: Prng
+  readonly #writeBackRandom: Prng
   #memory: MemoryDisk
   /** The disks of all replicas on this volume. */
   #volume: SimulatedDisk[] = [this]
@@ -89,9 +97,11 @@ export class SimulatedDisk implements Disk {
   /** @param conditions pass another disk's conditions to make faults affect both disks */
   constructor(host: Host, world: World, conditions: DiskConditions = { ...calmDisk }) {
     this.conditions = conditions
+    this.logDirectory = world.hasLogDirectory === true ? separateLogDirectory : dataDirectory
     this.#host = host
     this.#world = world
     this.#random = world.random.fork(`disk of ${host.name}`)
+    this.#writeBackRandom = this.#random.fork('write-back')
     this.#memory = this.#newMemory()
   }
 
@@ -216,6 +226,7 @@ export class SimulatedDisk implements Disk {
   /** Simulates a power failure: data that was not fsynced is lost or torn. */
   losePower(): void {
     const before = this.#contents()
+    this.#writeBackOneDirectory()
     this.#memory.crash()
     this.#forgetQueue()
     const after = this.#contents()
@@ -300,8 +311,14 @@ export class SimulatedDisk implements Disk {
   }
 
   #syncDirectory(directory: string): void {
-    for (const each of linkedFolders.includes(directory) ? linkedFolders : [directory])
+    for (const each of linkedFolders.find((pair) => pair.includes(directory)) ?? [directory])
       this.#memory.syncDirectory(each)
+  }
+
+  /** A crash keeps a prefix of all changes to names. Two directories have no common order, so either may be ahead of the other. */
+  #writeBackOneDirectory(): void {
+    if (this.logDirectory === dataDirectory || this.#writeBackRandom.chance(0.5)) return
+    this.#syncDirectory(this.#writeBackRandom.pick(linkedFolders)[0]!)
   }
 
   #capacityBytes(): number {

@@ -1,13 +1,12 @@
 /** A machine whose process is a member of an ensemble. */
 import type { ProofGate } from '@quorate/cluster/internal'
 import type { ConsensusName, Membership, Role } from '@quorate/consensus'
-import { listLogs } from '@quorate/log'
 import { utf8Decode, type Zxid } from '@quorate/protocol'
 import { type DurableMark, readDurableMark } from '@quorate/log/internal'
 import { type EnsembleMemberOptions, type MemberDriver, ServerReplica } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
-import { damageFiles, type DamageKind, isRepairing, stateDirectory } from '../disk/file-damage.ts'
-import { codeOf } from '../disk/simulated-disk.ts'
+import { damageFiles, type DamageKind, isRepairing, logsOn, stateDirectory } from '../disk/file-damage.ts'
+import { codeOf, separateLogDirectory } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import { usPerMs } from '../world.ts'
 import { memberOptions } from './ensemble-member-factory.ts'
@@ -81,6 +80,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       this.nameOf(id),
     )
     this.disk.onDirectorySynced = (directory) => {
+      if (directory.startsWith(separateLogDirectory)) return
       this.#reportEpochOnDisk()
       this.#hardState.directorySynced(directory, isRepairing(this.disk))
     }
@@ -251,9 +251,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       mark?.durable === this.#durableZxid &&
       mark.epoch === epoch &&
       mark.currentEpoch === (this.#epochIn('currentEpoch') ?? 0)
-    const logs = listLogs(disk, stateDirectory).map(
-      ({ path }) => [path, disk.contents(path)!] as const,
-    )
+    const logs = logsOn(disk).map(({ path }) => [path, disk.contents(path)!] as const)
     const what = damageFiles(disk, { kind, isMarkCurrent }, this.random)
     if (what === undefined) return
     if (!logs.some(([path]) => disk.has(path))) this.#unmounted = logs

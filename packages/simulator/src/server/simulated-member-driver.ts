@@ -40,7 +40,7 @@ export interface MemberDriverParts extends TermDriverParts {
 
 export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
   readonly dataDirectory: string = dataDirectory
-  readonly logDirectory: string = dataDirectory
+  readonly logDirectory: string
   readonly disk: SimulatedDisk
   readonly memberships: SimulatedMemberships
   readonly membershipWrites: StepQueue
@@ -55,6 +55,7 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
     super(parts)
     this.#parts = parts
     this.disk = parts.disk
+    this.logDirectory = parts.disk.logDirectory
     this.memberships = parts.memberships
     this.membershipWrites = parts.memberships.writes
     this.member = parts.createMember(this)

@@ -97,7 +97,7 @@ export class StandaloneServer extends Machine implements ProcessListener {
     return {
       disk,
       dataDirectory,
-      logDirectory: dataDirectory,
+      logDirectory: disk.logDirectory,
       treeOptions: {
         platform: purePlatform,
         extendedTypesEnabled: true,

@@ -64,3 +64,27 @@ test('a full disk says ENOSPC as long as it is full', () => {
   assert.deepEqual(outcomes, ['ENOSPC', 'done'])
   assert.equal(world.faults.hits.get('disk.full'), 1)
 })
+
+/** Creates one file in each of two directories, and returns the sets of them that survive power failures. */
+function survivorsAfter(synced: string | undefined): readonly string[] {
+  const outcomes = Array.from({ length: 60 }, (_, seed) => {
+    const world = Object.assign(new TestWorld(seed), { hasLogDirectory: true })
+    const disk = new SimulatedDisk(world.host('server1'), world)
+    for (const root of [disk.logDirectory, '/data'])
+      disk.openForWrite(`${root}/version-2/file`, { truncate: true }).close()
+    if (synced !== undefined) disk.syncNamesNow(`${synced}/version-2`)
+    disk.losePower()
+    const roots = disk.paths.map((each) => each.split('/')[1]!)
+    return roots.toSorted().join('+')
+  })
+  return [...new Set(outcomes)].toSorted()
+}
+
+test('an fsync of dataDir or of a separate dataLogDir makes only its own names durable', () => {
+  assert.deepEqual(survivorsAfter('/data'), ['data', 'data+txlog'])
+  assert.deepEqual(survivorsAfter('/txlog'), ['data+txlog', 'txlog'])
+})
+
+test('a power failure can keep a name in one directory and lose an earlier one in the other', () => {
+  assert.deepEqual(survivorsAfter(undefined), ['', 'data', 'data+txlog', 'txlog'])
+})
