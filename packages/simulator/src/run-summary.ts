@@ -61,6 +61,7 @@ export class RunSummary {
       ...this.#countsOf('STREAM', 'change streams'),
       ...this.#countsOf('KEEPER', 'Keeper writes'),
       ...this.#countsOf('GRANTS', 'grants'),
+      ...this.#countsOf('CHOICE', 'choices of a leader'),
       ...this.#countsOf('OPERATOR', 'operator'),
       ...this.#countsOf('AUTOPILOT', 'autopilot'),
       ...this.#countsOf('PARTITIONS', 'partitions'),

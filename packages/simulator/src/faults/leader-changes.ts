@@ -12,7 +12,7 @@ import { disconnect } from './withhold.ts'
 const busyMsMax = 150
 
 /** Deposes several leaders in a row, each soon after it starts to serve. */
-const electionStorm: Fault = {
+export const electionStorm: Fault = {
   name: 'network.election-storm',
   weight: 5,
   durationLeastMs: 300,

@@ -10,7 +10,8 @@ import { cutInSync } from './cut-in-sync.ts'
 import { diskFaults } from './disk-faults.ts'
 import type { Fault, FaultTargets } from './fault.ts'
 import { hideAcks } from './hide-acks.ts'
-import { leaderChangeFaults } from './leader-changes.ts'
+import { electionStorm, leaderChangeFaults } from './leader-changes.ts'
+import { LeaderChoices } from './leader-choices.ts'
 import { linkFaults } from './link-faults.ts'
 import { lull } from './lull.ts'
 import { networkFaults } from './network-faults.ts'
@@ -61,6 +62,8 @@ export class Nemesis {
   readonly #faults: readonly Fault[]
   readonly #choices: readonly Fault[]
   readonly #pauseMsMax: number
+  /** An administrator's transfers are not faults, but a run that excludes forced elections has none. */
+  readonly #leaderChoices: LeaderChoices | undefined
   /** The function that ends each active fault. Only one fault of each kind is active at a time. */
   readonly #running = new Map<Fault, () => void>()
   #next: Appointment | undefined
@@ -78,10 +81,14 @@ export class Nemesis {
     )
     this.#pauseMsMax = pauseMsMax
     this.steering = new Steering(targets, faults, () => this.#mayDisturb())
+    const { world, ensemble } = targets
+    if (ensemble !== undefined && world.variesServers === true && faults.includes(electionStorm))
+      this.#leaderChoices = new LeaderChoices(world, ensemble)
   }
 
   start(): void {
     this.steering.start()
+    this.#leaderChoices?.start()
     this.#plan()
   }
 
@@ -110,6 +117,7 @@ export class Nemesis {
   stop(): void {
     this.#next?.cancel()
     this.steering.stop()
+    this.#leaderChoices?.stop()
     for (const end of this.#running.values()) end()
     const { ensemble, servers } = this.#targets
     for (const server of ensemble?.servers ?? servers) {

@@ -219,6 +219,12 @@ interface LeaderMoved {
   readonly tickTimeMs: number
 }
 
+/** A leader has accepted an administrator's request that it should lead. */
+interface LeaderChosen {
+  readonly type: 'leaderChosen'
+  readonly server: string
+}
+
 /** The failure tolerance that the leader of an ensemble, or of its root group, would show to an operator now. */
 export interface ToleranceReported {
   readonly type: 'toleranceReported'
@@ -543,6 +549,7 @@ export type Observation =
   | TermStarted
   | ToleranceReported
   | LeaderMoved
+  | LeaderChosen
   | TermEnded
   | ServerStopping
   | ServerEnded

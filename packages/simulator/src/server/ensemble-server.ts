@@ -96,6 +96,12 @@ export class EnsembleServer extends Machine implements MemberListener {
     return this.#driver?.member.state === 'leading'
   }
 
+  /** Undefined until it has loaded its data, and for a member that a test has substituted. */
+  get replica(): ServerReplica | undefined {
+    const member = this.#driver?.member
+    return this.isServing && member instanceof ServerReplica ? member : undefined
+  }
+
   get servesFromDisk(): boolean {
     return this.#role !== undefined && !this.#isDiskless && this.#dataLostAtUs === undefined
   }
@@ -158,6 +164,14 @@ export class EnsembleServer extends Machine implements MemberListener {
   transferLeadership(successor?: EnsembleServer, isStopping?: boolean): boolean {
     const member = this.host.isPaused ? undefined : this.#driver?.member
     return member?.transferLeadership?.(successor?.serverId, isStopping) ?? false
+  }
+
+  /** An administrator has chosen this server, which is leading. */
+  keepLeadership(): void {
+    const { replica } = this
+    if (replica === undefined) return
+    replica.keepLeadership(this.#epoch)
+    this.world.observe({ type: 'leaderChosen', server: this.host.name })
   }
 
   /** Schedules a power failure at the `count`-th disk operation of the next synchronisation with a leader, then calls `crashed`. */

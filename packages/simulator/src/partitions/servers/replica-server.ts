@@ -38,11 +38,6 @@ export abstract class ReplicaServer extends EnsembleServer {
     this.#parts = parts
   }
 
-  /** Undefined until it has loaded its data. */
-  get replica(): ServerReplica | undefined {
-    return this.isServing ? this.#replica : undefined
-  }
-
   protected abstract createReplica(parts: ServerReplicaParts): ServerReplica
 
   protected abstract dial(driver: SimulatedMemberDriver): PeerDriver['dial']
