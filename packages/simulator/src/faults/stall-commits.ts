@@ -42,12 +42,11 @@ export const stallCommits: Fault = {
     const look = (): void => {
       if (leader.role !== 'leading' || leader.epoch !== epoch) return
       if (network.learnerLinks.some((it) => !links.includes(it))) return
-      // A leader whose store cannot flush delays all that its learners forward, like a slow link.
-      const isPrompt = leader.durableZxid === leader.loggedZxid && !leader.disk.conditions.isSlow
-      if (isPrompt && leader.loggedZxid > leader.lastZxid && links.every(isIdle)) {
+      if (leader.loggedZxid > leader.lastZxid && links.every(isIdle)) {
         const idle = network.connections.filter((it) => it.port === 'client' && isIdle(it))
         const connections = idle.map(({ connection }) => connection)
-        world.observe({ type: 'linksIdle', leader: leader.host.name, connections })
+        const isStoreFull = leader.replica?.tree.storage?.isFull === true
+        world.observe({ type: 'linksIdle', leader: leader.host.name, connections, isStoreFull })
         for (const client of bystanders) prompt(client, random)
       }
       later(look)

@@ -89,13 +89,15 @@ export interface ResumeAsked extends ServerMoment {
 
 /**
  * The leader has uncommitted proposals, and no link between servers has opened or closed since it made them. Those links have nothing in
- * flight, no process at their ends is paused, and the leader's own disk keeps up.
+ * flight, and no process at their ends is paused.
  */
 export interface LinksIdle {
   readonly type: 'linksIdle'
   readonly leader: string
   /** The client connections that are just as idle. */
   readonly connections: readonly number[]
+  /** Whether the leader's store has so many unwritten changes that it accepts no more. */
+  readonly isStoreFull?: boolean
 }
 
 export type ConnectionObservation =

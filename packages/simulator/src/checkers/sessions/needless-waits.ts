@@ -30,7 +30,8 @@ interface Connection {
  * 2. A plain read that follows no unanswered request of its connection is answered, unless the run has rate limits.
  *
  * During a reconfiguration, an acknowledged proposal may wait for another quorum. An Apache ZooKeeper learner needs the answers about
- * all sessions in order, and may serve observers, so in its ensemble only the leader's clients are checked.
+ * all sessions in order, and may serve observers, so in its ensemble only the leader's clients are checked. A leader with a full store
+ * queues the writes that its learners forward, and their revalidations wait in the same queues. That excuses only handshakes with learners.
  */
 export class NeedlessWaits implements Checker {
   readonly name = 'needless-waits'
@@ -109,14 +110,14 @@ export class NeedlessWaits implements Checker {
     }
   }
 
-  #check({ leader, connections }: LinksIdle): string | undefined {
+  #check(idle: LinksIdle): string | undefined {
     for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next())
       if (next.txn.header.type === OpCode.createSession)
         this.#globalSessions.add(next.txn.header.clientId)
-    for (const number of connections) {
+    for (const number of idle.connections) {
       const connection = this.#connections.get(number)
       if (connection === undefined) continue
-      connection.idleCount = this.#isAnswerDue(connection, leader) ? connection.idleCount + 1 : 0
+      connection.idleCount = this.#isAnswerDue(connection, idle) ? connection.idleCount + 1 : 0
       if (connection.idleCount <= idleCountMax) continue
       const { client, server, requests } = connection
       const subject = requests === undefined ? 'the handshake' : `read ${requests[0]!.xid}`
@@ -125,13 +126,15 @@ export class NeedlessWaits implements Checker {
     return undefined
   }
 
-  #isAnswerDue({ server, session, requests }: Connection, leader: string): boolean {
+  #isAnswerDue({ server, session, requests }: Connection, idle: LinksIdle): boolean {
+    const { leader, isStoreFull = false } = idle
     const term = this.#termsByServer.get(server)
     if (term === undefined || term.epoch !== this.#termsByServer.get(leader)?.epoch) return false
     if (this.#hasApacheLearner && server !== leader) return false
     const awaitedZxid = Math.max(this.#lastZxidBySession.get(session) ?? 0, this.#reconfigZxid)
     if (awaitedZxid > term.lastZxid) return false
-    if (requests === undefined) return this.#globalSessions.has(session)
+    if (requests === undefined)
+      return this.#globalSessions.has(session) && (server === leader || !isStoreFull)
     const operation = requests[0]?.operation
     if (operation === undefined || this.#hasLimits) return false
     return plainReads.has(operation.type) && !isLinearizable(operation)

@@ -63,3 +63,16 @@ test('needless-waits: a read may wait after a write, a sync or a linearizable re
   ] as const)
     assert.equal(judge(connected(), invoked(1, first), invoked(2, read), ...idle(20)), undefined)
 })
+
+test('needless-waits: a full store of the leader excuses only a handshake with a learner', () => {
+  const server = 'server2'
+  const following = { ...newLeader, server, role: 'following', lastZxid: 1 } as const
+  const full = idle(20).map((it) => Object.assign(it, { isStoreFull: true }))
+  assert.equal(judge(following, { ...asked, server }, ...full), undefined)
+  assert.match(judge(following, { ...asked, server }, ...idle(20))!, /server2 leaves the handshake/)
+  assert.match(judge(following, { ...asked, server }, ...full, ...idle(20))!, /the handshake/)
+  assert.match(judge(asked, ...full)!, /server1 leaves the handshake/)
+  assert.match(judge(connected(), invoked(1, read), ...full)!, /server1 leaves read 1/)
+  const atLearner = [following, { ...connected(), server }, invoked(1, read)]
+  assert.match(judge(...atLearner, ...full)!, /server2 leaves read 1/)
+})
