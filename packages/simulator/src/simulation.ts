@@ -425,7 +425,10 @@ class Simulation extends Runner {
     this.checkers.add([...checkers, new OwedEvents(grants, { isPartitioned })])
     this.#fleet.rootCheckers?.add(checkers)
     const readsPast = world.isJournalOff !== true && this.#options.streamClientCount !== 0
-    const changes = new (readsPast ? GuestRules : AccessChanges)(world.random.fork('access'))
+    const random = world.random.fork('access')
+    const changes = readsPast
+      ? new GuestRules(random, world, this.#fleet.findCut)
+      : new AccessChanges(random)
     const tenants = new Tenants(world.random.fork('tenants'), changes)
     return [
       this.#createExtra('access-administrator', administratorSettings, changes),

@@ -193,6 +193,28 @@ export class PartitionNode {
     return this.#role !== undefined && stored(this.root.tree, writesStoppedKey) === true
   }
 
+  /**
+   * Raises each group's entry in `zxids` to its position after a barrier, as the answers arrive. A missing entry is −1 until then. Sync
+   * with the root group first, so that the placement lists every group. It is unsupported, and may change in any release.
+   * @param enter runs an event of this node
+   */
+  findPositions(
+    zxids: Record<GroupId, number>,
+    enter: (event: () => void) => void,
+    done: () => void,
+  ): void {
+    const ids = [rootGroup, ...this.placement.groups.map(({ id }) => id)]
+    let pendingCount = ids.length
+    for (const id of ids) {
+      zxids[id] ??= -1
+      const reached = (isReached: boolean): void => {
+        if (isReached) zxids[id] = Math.max(zxids[id]!, this.groups.position(id))
+        if (--pendingCount === 0) done()
+      }
+      enter(() => this.groups.barrier(id, reached))
+    }
+  }
+
   /** Starts the stored replicas of data groups. The root replica may still be loading its data. */
   start(): void {
     this.#isRunning = true

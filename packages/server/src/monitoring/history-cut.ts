@@ -17,18 +17,10 @@ export async function historyCutOf(
 ): Promise<HistoryCut> {
   const zxids: Record<number, Zxid> = { 0: inspection.replica.tree.position }
   if (partitions !== undefined) {
-    const { groups, placement } = partitions.node
-    const answers = [0, ...placement.groups.map(({ id }) => id)].map(async (id) => {
-      zxids[id] ??= -1
-      await new Promise<void>((resolve) => {
-        const reached = (isReached: boolean): void => {
-          if (isReached) zxids[id] = Math.max(zxids[id]!, groups.position(id))
-          resolve()
-        }
-        partitions.enter(() => groups.barrier(id, reached))
-      })
-    })
-    await Promise.race([Promise.all(answers), delay(waitMs, 0, { ref: false })])
+    const answered = new Promise<void>((resolve) =>
+      partitions.node.findPositions(zxids, (event) => partitions.enter(event), resolve),
+    )
+    await Promise.race([answered, delay(waitMs, 0, { ref: false })])
   }
   return { zxids: { ...zxids }, timeMs: Date.now() }
 }

@@ -58,6 +58,11 @@ export interface PastAsked {
   readonly client: string
 }
 
+/** A server of a partitioned ensemble is asked for the cut of the next request to forget. That request begins now. */
+export interface ForgetBegun {
+  readonly type: 'forgetBegun'
+}
+
 /** What it has read. The last three ways are the forms of a subtree's history. */
 export interface PastRead {
   readonly type: 'pastRead'
@@ -100,6 +105,7 @@ export type StreamObservation =
   | Streamed
   | HistoryRead
   | PastAsked
+  | ForgetBegun
   | PastRead
   | Retained
   | HistoryUnwritable

@@ -15,6 +15,7 @@ import type { Ensemble } from '../server/ensemble.ts'
 import type { Fleet } from '../server/fleet.ts'
 import type { Machine } from '../server/machine.ts'
 import { simulateAsync, type SimulationOptions, type SimulationResult } from '../simulation.ts'
+import { featureNames } from '../workload/features.ts'
 import { guardedRoot } from '../workload/guarded.ts'
 import { KeeperWrites } from '../workload/keeper-writes.ts'
 import { createWorkload, MixedWorkload } from '../workload/mixed-workload.ts'
@@ -75,10 +76,16 @@ export function simulatePartitions(options: PartitionRunOptions): Promise<Simula
     recipeClientCount: options.recipeClientCount ?? recipesIf(1),
     dataClientCount: options.dataClientCount ?? recipesIf(2),
     floodClientCount: options.floodClientCount ?? 0,
-    tenantClientCount: options.tenantClientCount ?? 0,
+    tenantClientCount: options.tenantClientCount ?? drawTenantCount(options),
     createCheckers: () => [new Liveness(livenessBoundMs)],
     createFleet: (runner) => new PartitionedFleet(runner, drawn, options),
   })
+}
+
+/** A tenant brings the clients that forget values and read the past. A run that asks for a feature, or for no streams, draws none. */
+function drawTenantCount(options: PartitionRunOptions): number {
+  const isOpen = featureNames(options).length === 0 && options.streamClientCount !== 0
+  return isOpen && new Prng(`seed ${options.seed}`).fork('grants').chance(0.25) ? 1 : 0
 }
 
 function drawOptions(options: PartitionRunOptions): BedOptions {
@@ -170,6 +177,9 @@ class PartitionedFleet implements Fleet {
 
   readonly groupLeaders = (): readonly Machine[] =>
     this.#groups.groupIds.flatMap((group) => this.#groups.leaderOf(group) ?? [])
+
+  readonly findCut: NonNullable<Fleet['findCut']> = (random, found) =>
+    random.pick(this.#groups.machines).findCut(found)
 
   faultsEnded(): void {
     this.#bursts.stop()

@@ -1,7 +1,9 @@
 /** The servers of a run: a standalone server or an ensemble. Autopilot and partitioning extend it. */
+import type { HistoryCut } from '@quorate/replica/internal'
 import type { CheckerSet } from '../checkers/checker-set.ts'
 import type { ClientProcess } from '../client/client-process.ts'
 import type { StreamPlan } from '../client/stream-client.ts'
+import type { Prng } from '../prng.ts'
 import type { Workload } from '../workload/workload.ts'
 import type { Ensemble } from './ensemble.ts'
 import type { Machine } from './machine.ts'
@@ -25,6 +27,8 @@ export interface Fleet {
   readonly isPrepared?: () => boolean
   /** The servers that lead a group of a partitioned ensemble, once for each group. */
   readonly groupLeaders?: () => readonly Machine[]
+  /** Asks a server of a partitioned ensemble for the position of each group. It may never answer. */
+  readonly findCut?: (random: Prng, found: (cut: HistoryCut) => void) => void
   /** Whether all members are serving and have reached the same zxid. */
   isSettled(): boolean
   /** Called when the fault phase ends. */

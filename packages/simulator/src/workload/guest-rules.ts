@@ -18,6 +18,8 @@ import type { Operation } from '../client/operation.ts'
 import type { Observation } from '../history/observation.ts'
 import { create } from '../partitions/workload/areas.ts'
 import type { Prng } from '../prng.ts'
+import type { Fleet } from '../server/fleet.ts'
+import type { World } from '../world.ts'
 import { addresses, guestName as name } from './guarded.ts'
 import { pastFolders, pastPaths, pastRoot } from './past.ts'
 import { AccessChanges, passwordOf } from './tenants.ts'
@@ -30,10 +32,16 @@ const subjects = [
   `ip:${addresses.tenant}`,
 ]
 
+/** The chances that an edit forgets values. A partitioned run is short, and has only a few dozen edits. */
+const forgetChances = { unpartitioned: 0.03, partitioned: 0.2 }
+
 export class GuestRules extends AccessChanges implements Checker {
   readonly name = 'guest-rules'
   readonly reads: Checker['reads'] = ['applied', 'committing']
   readonly #random: Prng
+  readonly #forgetRandom: Prng
+  readonly #world: World
+  readonly #findCut: Fleet['findCut']
   readonly #zxids: Record<number, Zxid> = { 0: 0 }
   #timeMs = 0
   #rules = noRules
@@ -41,13 +49,18 @@ export class GuestRules extends AccessChanges implements Checker {
   readonly #versionByPath = { [accessPath]: 0, [forgottenPath]: 0 }
   /** It is repeated until it has taken effect, so that the next edit knows the stored rules. */
   #pending: Operation | undefined
+  /** The latest request for a cut. The answers to earlier ones are ignored. */
+  #search: { cut?: HistoryCut } = {}
   #serial = 1
   #roles = ['guests']
   #grants: readonly Grant[] = []
 
-  constructor(random: Prng) {
+  constructor(random: Prng, world: World, findCut?: Fleet['findCut']) {
     super(random)
     this.#random = random.fork(name)
+    this.#forgetRandom = random.fork('forgets')
+    this.#world = world
+    this.#findCut = findCut
   }
 
   readonly login = (): string => `${name}:${this.#serial}`
@@ -69,14 +82,33 @@ export class GuestRules extends AccessChanges implements Checker {
   override next(): Operation {
     if (this.#pending !== undefined) return this.#pending
     const cut = { zxids: { ...this.#zxids }, timeMs: this.#timeMs }
-    const path = this.#random.chance(0.03) ? forgottenPath : accessPath
-    const data = path === accessPath ? this.#edit(cut) : this.#forget(cut)
+    const forgetCut = this.#drawForget(cut)
+    const path = forgetCut === undefined ? accessPath : forgottenPath
+    const data = forgetCut === undefined ? this.#edit(cut) : this.#forget(forgetCut)
     return (this.#pending = { type: 'setData', path, data, version: this.#versionByPath[path]++ })
   }
 
   override answered(operation?: Operation, err?: number): void {
-    if (operation === this.#pending && (err === ErrorCode.Ok || err === ErrorCode.BadVersion))
-      this.#pending = undefined
+    if (operation !== this.#pending || (err !== ErrorCode.Ok && err !== ErrorCode.BadVersion))
+      return
+    if (operation?.type === 'setData' && operation.path === forgottenPath)
+      this.#world.reported('GRANTS forgets')
+    this.#pending = undefined
+  }
+
+  /** Returns a cut if the next edit forgets values. With partitions, a server finds the cut, and the edits continue meanwhile. */
+  #drawForget(present: HistoryCut): HistoryCut | undefined {
+    if (this.#findCut === undefined)
+      return this.#random.chance(forgetChances.unpartitioned) ? present : undefined
+    const { cut } = this.#search
+    if (cut !== undefined) this.#search = {}
+    else if (this.#forgetRandom.chance(forgetChances.partitioned)) {
+      const search: { cut?: HistoryCut } = {}
+      this.#search = search
+      this.#world.observe({ type: 'forgetBegun' })
+      this.#findCut(this.#forgetRandom, (found) => void (search.cut = found))
+    }
+    return cut
   }
 
   #forget(cut: HistoryCut): string {

@@ -23,13 +23,14 @@ const rules = (...subjects: string[]): TxnBody =>
   })
 const item = (zxid: number, isFull = true, value?: string) => ({ path, zxid, isFull, value })
 
-/** The bodies have the zxids from 1 upwards. */
-function check(bodies: readonly TxnBody[], read: Partial<PastRead>): string {
+/** The bodies have the zxids from 1 upwards. @param forgetBegunZxid the last one before a server is asked for a cut */
+function check(bodies: readonly TxnBody[], read: Partial<PastRead>, forgetBegunZxid?: number): string {
   const commits = bodies.flatMap((body, at) => [
     ...(body.type === OpCode.setData
       ? [invoked(at, { ...body, type: 'setData', data: utf8Decode(body.data!) })]
       : []),
     applied(txnOf(at + 1, body)),
+    ...(at + 1 === forgetBegunZxid ? [{ type: 'forgetBegun' } as const] : []),
   ])
   const reader = { client: 'guest', credentials: undefined }
   return (
@@ -75,4 +76,11 @@ test('forgetting hides replaced values, and not the present one', () => {
     'correct',
   )
   assert.match(check(bodies, { items: [item(3, false)], afterZxid: 2 }), /lacks the value/)
+})
+
+test('a request to forget need not hide a value that is replaced while its cut is being found', () => {
+  const bodies = [created, set, set, set, store(forgottenPath, { paths: [{ path: folder }] })]
+  assert.match(check(bodies, { items: [item(2, true, '1')] }, 3), /forgotten/)
+  assert.equal(check(bodies, { items: [item(3, true, '1')] }, 3), 'correct')
+  assert.match(check(bodies, { items: [item(3, true, '1')] }, 4), /forgotten/)
 })

@@ -1,5 +1,5 @@
 import { OpCode, type Zxid } from '@quorate/protocol'
-import { accessPath, type AccessRules } from '@quorate/replica/internal'
+import { accessPath, type AccessRules, forgottenPath } from '@quorate/replica/internal'
 import { textOf } from '../../client/operation-codec.ts'
 import { isSystemPath, type ModelNode } from '../../history/model-tree.ts'
 import type { Observation, PastRead } from '../../history/observation.ts'
@@ -48,13 +48,15 @@ interface Known {
  */
 export class PastAccess implements Checker {
   readonly name = 'past-access'
-  readonly reads: Checker['reads'] = ['applied', 'invoked', 'retained', 'pastAsked', 'pastRead']
+  readonly reads: Checker['reads'] = ['applied', 'invoked', 'retained', 'forgetBegun', 'pastAsked', 'pastRead']
   readonly #changes: CommittedChanges
   readonly #txns: CommittedCursor
   readonly #edits: Edit[] = [{ rules: undefined, begunZxid: 0, zxid: 0 }]
   readonly #begunZxidByText = new Map<string, Zxid>()
   readonly #knownByClient = new Map<string, Known>()
   #appliedZxid: Zxid = 0
+  /** With partitions, a request to forget begins before its write, when a server is asked for the groups' positions. */
+  #forgetBegunZxid: Zxid | undefined
   /** Every server retains the changes after this zxid. */
   #beginZxid: Zxid = 0
 
@@ -69,10 +71,12 @@ export class PastAccess implements Checker {
     // The zxids of different groups are not comparable.
     if (it.type === 'retained' && it.beginZxid > this.#beginZxid)
       this.#beginZxid = this.#changes.lanes === singleLane ? it.beginZxid : Infinity
+    if (it.type === 'forgetBegun') this.#forgetBegunZxid = this.#appliedZxid
     if (it.type === 'invoked' && it.operation.type === 'setData') {
       const { path, data } = it.operation
+      const begunZxid = path === forgottenPath ? this.#forgetBegunZxid : undefined
       if (isSystemPath(path) && !this.#begunZxidByText.has(data))
-        this.#begunZxidByText.set(data, this.#appliedZxid)
+        this.#begunZxidByText.set(data, begunZxid ?? this.#appliedZxid)
     }
     if (it.type !== 'pastAsked' && it.type !== 'pastRead') return undefined
     this.#update()

@@ -9,6 +9,7 @@ import {
   type StepObserver,
 } from '@quorate/partition'
 import type { PeerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
+import type { HistoryCut } from '@quorate/replica/internal'
 import type { DamageKind } from '../../disk/file-damage.ts'
 import type { Endpoint } from '../../network/endpoint.ts'
 import { lend } from '../../network/lend.ts'
@@ -57,6 +58,24 @@ export class PartitionServer extends ReplicaServer {
     const args = { unit, to, reason: 'The simulated operator asked for it.', restMs: 60_000 }
     const request = (): void => this.node?.groups.call(0, 'beginMove', args, () => {})
     this.host.after(0, 'input', 'is asked to move % to group %', request, unit, to)
+  }
+
+  /** Finds the groups' positions as for `quorate history --forget`. `found` is not called unless every group answers. */
+  findCut(found: (cut: HistoryCut) => void): void {
+    const find = (node: PartitionNode): void => {
+      const zxids = { 0: node.root.tree.position }
+      const answered = (): void => {
+        if (Object.values(zxids).includes(-1)) return
+        found({ zxids, timeMs: Math.floor(this.host.wallMs) })
+      }
+      node.findPositions(zxids, (event) => event(), answered)
+    }
+    this.host.after(0, 'input', 'is asked to forget values', () => {
+      const { node } = this
+      node?.groups.barrier(0, (isReached) => {
+        if (isReached) find(node)
+      })
+    })
   }
 
   /** Adds the gateway's counters to the result of the run. Call it once for each process. */
