@@ -5,7 +5,13 @@ import { utf8Decode, type Zxid } from '@quorate/protocol'
 import { type DurableMark, readDurableMark } from '@quorate/log/internal'
 import { type EnsembleMemberOptions, type MemberDriver, ServerReplica } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
-import { damageFiles, type DamageKind, isRepairing, logsOn, stateDirectory } from '../disk/file-damage.ts'
+import {
+  damageFiles,
+  type DamageKind,
+  isRepairing,
+  logsOn,
+  stateDirectory,
+} from '../disk/file-damage.ts'
 import { codeOf, separateLogDirectory } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import { usPerMs } from '../world.ts'

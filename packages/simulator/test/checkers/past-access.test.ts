@@ -24,7 +24,11 @@ const rules = (...subjects: string[]): TxnBody =>
 const item = (zxid: number, isFull = true, value?: string) => ({ path, zxid, isFull, value })
 
 /** The bodies have the zxids from 1 upwards. @param forgetBegunZxid the last one before a server is asked for a cut */
-function check(bodies: readonly TxnBody[], read: Partial<PastRead>, forgetBegunZxid?: number): string {
+function check(
+  bodies: readonly TxnBody[],
+  read: Partial<PastRead>,
+  forgetBegunZxid?: number,
+): string {
   const commits = bodies.flatMap((body, at) => [
     ...(body.type === OpCode.setData
       ? [invoked(at, { ...body, type: 'setData', data: utf8Decode(body.data!) })]

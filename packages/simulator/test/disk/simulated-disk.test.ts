@@ -67,14 +67,14 @@ test('a full disk says ENOSPC as long as it is full', () => {
 
 /** Creates one file in each of two directories, and returns the sets of them that survive power failures. */
 function survivorsAfter(synced: string | undefined): readonly string[] {
-  const outcomes = Array.from({ length: 60 }, (_, seed) => {
+  const outcomes: string[] = Array.from({ length: 60 }, (_, seed) => {
     const world = Object.assign(new TestWorld(seed), { hasLogDirectory: true })
     const disk = new SimulatedDisk(world.host('server1'), world)
     for (const root of [disk.logDirectory, '/data'])
       disk.openForWrite(`${root}/version-2/file`, { truncate: true }).close()
     if (synced !== undefined) disk.syncNamesNow(`${synced}/version-2`)
     disk.losePower()
-    const roots = disk.paths.map((each) => each.split('/')[1]!)
+    const roots = disk.paths.map((each) => each.split('/')[1])
     return roots.toSorted().join('+')
   })
   return [...new Set(outcomes)].toSorted()

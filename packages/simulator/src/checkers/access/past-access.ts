@@ -48,7 +48,14 @@ interface Known {
  */
 export class PastAccess implements Checker {
   readonly name = 'past-access'
-  readonly reads: Checker['reads'] = ['applied', 'invoked', 'retained', 'forgetBegun', 'pastAsked', 'pastRead']
+  readonly reads: Checker['reads'] = [
+    'applied',
+    'invoked',
+    'retained',
+    'forgetBegun',
+    'pastAsked',
+    'pastRead',
+  ]
   readonly #changes: CommittedChanges
   readonly #txns: CommittedCursor
   readonly #edits: Edit[] = [{ rules: undefined, begunZxid: 0, zxid: 0 }]
