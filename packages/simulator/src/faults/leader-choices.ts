@@ -1,5 +1,5 @@
 /**
- * An administrator who names the next leader, with the steps that a server takes for `quorate leader`.
+ * An administrator who names the next leader, with the steps that a server takes for `quorate transfer-leader --to`.
  *
  * 1. The leader hands over only to a voter that is in sync. If the leader itself is named, it suspends `quorate.leaderZone` for its term.
  * 2. With a leader zone, the previous leader repeats the request to the named server once it follows that server. The request may be lost.
