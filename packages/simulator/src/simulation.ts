@@ -175,6 +175,12 @@ function hasKeeperApi({ seed, workload }: SimulationOptions): boolean {
   return workload === undefined ? seed % 7 === 0 : workload === 'keeper'
 }
 
+/** Two seeds in five have a separate `dataLogDir`. A substituted standalone driver knows only one directory. */
+function hasLogDirectory({ seed, variesServers, createDriver }: SimulationOptions): boolean {
+  const isPossible = variesServers === true && createDriver === createStandaloneDriver
+  return isPossible && new Prng(`seed ${seed}`).fork('log directory').chance(0.4)
+}
+
 class Simulation extends Runner {
   readonly #options: SimulationOptions
   readonly #topology: Topology
@@ -188,7 +194,12 @@ class Simulation extends Runner {
 
   constructor(asked: SimulationOptions) {
     const options = { ...asked, ...drawFeatures(asked) }
-    super({ ...options, isJournalOff: isJournalOff(options), hasKeeperApi: hasKeeperApi(options) })
+    super({
+      ...options,
+      isJournalOff: isJournalOff(options),
+      hasKeeperApi: hasKeeperApi(options),
+      hasLogDirectory: hasLogDirectory(options),
+    })
     const { world, network } = this
     const { faults } = options
     const consensus = options.topology.isStandalone === true ? 'zab' : options.consensus
@@ -431,7 +442,10 @@ class Simulation extends Runner {
     this.checkers.add([...checkers, new OwedEvents(grants, { isPartitioned })])
     this.#fleet.rootCheckers?.add(checkers)
     const readsPast = world.isJournalOff !== true && this.#options.streamClientCount !== 0
-    const changes = new (readsPast ? GuestRules : AccessChanges)(world.random.fork('access'))
+    const random = world.random.fork('access')
+    const changes = readsPast
+      ? new GuestRules(random, world, this.#fleet.findCut)
+      : new AccessChanges(random)
     const tenants = new Tenants(world.random.fork('tenants'), changes)
     return [
       this.#createExtra('access-administrator', administratorSettings, changes),

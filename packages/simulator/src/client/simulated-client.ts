@@ -136,7 +136,7 @@ export class SimulatedClient implements ClientProcess {
   prompt(): void {
     const link = this.#link
     if (link?.session === undefined || this.#isStopping || this.#session === noSession) return
-    if (this.isResting || link.unanswered.length >= this.#settings.depthMax) return
+    if (this.isResting || this.#isFull(link)) return
     const operation = this.#workload.next(this.host.name)
     if (operation !== undefined) this.#ask(link, operation)
   }
@@ -349,8 +349,15 @@ export class SimulatedClient implements ClientProcess {
       const link = this.#link
       if (link?.session === undefined || this.#isStopping || this.#session === noSession) return
       this.prompt()
-      if (link.unanswered.length < this.#settings.depthMax) this.#think()
+      if (!this.#isFull(link)) this.#think()
     })
+  }
+
+  /** Pings do not count: with a short timeout and a busy server, one is nearly always in flight. */
+  #isFull({ unanswered }: Link): boolean {
+    const { depthMax } = this.#settings
+    if (unanswered.length < depthMax) return false
+    return unanswered.filter(({ xid }) => xid !== Xid.ping).length >= depthMax
   }
 
   /** Sends the operation. A linearizable read becomes an ordinary read if the server does not support it. */

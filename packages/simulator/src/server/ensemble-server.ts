@@ -1,13 +1,18 @@
 /** A machine whose process is a member of an ensemble. */
 import type { ProofGate } from '@quorate/cluster/internal'
 import type { ConsensusName, Membership, Role } from '@quorate/consensus'
-import { listLogs } from '@quorate/log'
 import { utf8Decode, type Zxid } from '@quorate/protocol'
 import { type DurableMark, readDurableMark } from '@quorate/log/internal'
 import { type EnsembleMemberOptions, type MemberDriver, ServerReplica } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
-import { damageFiles, type DamageKind, isRepairing, stateDirectory } from '../disk/file-damage.ts'
-import { codeOf } from '../disk/simulated-disk.ts'
+import {
+  damageFiles,
+  type DamageKind,
+  isRepairing,
+  logsOn,
+  stateDirectory,
+} from '../disk/file-damage.ts'
+import { codeOf, separateLogDirectory } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import { usPerMs } from '../world.ts'
 import { memberOptions } from './ensemble-member-factory.ts'
@@ -81,6 +86,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       this.nameOf(id),
     )
     this.disk.onDirectorySynced = (directory) => {
+      if (directory.startsWith(separateLogDirectory)) return
       this.#reportEpochOnDisk()
       this.#hardState.directorySynced(directory, isRepairing(this.disk))
     }
@@ -98,6 +104,12 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   get isDiskless(): boolean {
     return this.#isDiskless
+  }
+
+  /** Undefined until it has loaded its data, and for a member that a test has substituted. */
+  get replica(): ServerReplica | undefined {
+    const member = this.#driver?.member
+    return this.isServing && member instanceof ServerReplica ? member : undefined
   }
 
   get servesFromDisk(): boolean {
@@ -162,6 +174,14 @@ export class EnsembleServer extends Machine implements MemberListener {
   transferLeadership(successor?: EnsembleServer, isStopping?: boolean): boolean {
     const member = this.host.isPaused ? undefined : this.#driver?.member
     return member?.transferLeadership?.(successor?.serverId, isStopping) ?? false
+  }
+
+  /** An administrator has chosen this server, which is leading. */
+  keepLeadership(): void {
+    const { replica } = this
+    if (replica === undefined) return
+    replica.keepLeadership(this.#epoch)
+    this.world.observe({ type: 'leaderChosen', server: this.host.name })
   }
 
   /** Schedules a power failure at the `count`-th disk operation of the next synchronisation with a leader, then calls `crashed`. */
@@ -255,9 +275,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       mark?.durable === this.#durableZxid &&
       mark.epoch === epoch &&
       mark.currentEpoch === (this.#epochIn('currentEpoch') ?? 0)
-    const logs = listLogs(disk, stateDirectory).map(
-      ({ path }) => [path, disk.contents(path)!] as const,
-    )
+    const logs = logsOn(disk).map(({ path }) => [path, disk.contents(path)!] as const)
     const what = damageFiles(disk, { kind, isMarkCurrent }, this.random)
     if (what === undefined) return
     if (!logs.some(([path]) => disk.has(path))) this.#unmounted = logs
