@@ -26,12 +26,18 @@ import { SharedValueJob } from './jobs/shared-value-job.ts'
 
 /** Long enough for outstanding calls and waits to finish, and for their changes to reach every client. */
 const restMs = 4_500
+/** A write that a lost session has left unanswered may wait two timeouts for its outcome. Its recipe then needs time to repeat it. */
+const lastWritesMsOf = (timeoutMs: number): number => 2 * timeoutMs + 1_000
 /** The maximum delay before another attempt to get the first session. */
 const reconnectMsMax = 300
 
 export class MemberClient extends JobProcess {
   #jobs: readonly MemberJob[] = []
   #hasRested = false
+  /** On the monotonic clock. */
+  #lastWritesEndMs = 0
+  /** Whether the session that was open when the load ended is lost. */
+  #hasLostLastSession = false
 
   constructor(host: Host, parts: ApplicationParts) {
     super(host, parts, 'member client')
@@ -54,7 +60,8 @@ export class MemberClient extends JobProcess {
       this.guarded(zk, ({ state }: StateChange) => {
         if (state === 'connected') this.#begin(zk)
         else if (state === 'idle') this.#connectLater(zk)
-        if (state !== 'expired' || onExpired === 'renew') return
+        if (state !== 'expired') return
+        if (onExpired === 'renew') return this.#sessionLost(zk)
         this.#tell(zk, { type: 'memberEnded', client: this.host.name })
         this.#jobs = []
         this.openAnother()
@@ -115,7 +122,15 @@ export class MemberClient extends JobProcess {
     if (zk === this.zk) this.parts.world.observe(observation)
   }
 
+  #sessionLost({ timeout }: ZooKeeper): void {
+    if (this.#hasLostLastSession) return
+    this.#hasLostLastSession = this.isStopping
+    this.#lastWritesEndMs = this.host.monotonicMs + lastWritesMsOf(timeout)
+  }
+
   #rest(): void {
+    const leftMs = this.#lastWritesEndMs - this.host.monotonicMs
+    if (leftMs > 0) return this.later(leftMs, 'reports its view', () => this.#rest())
     this.#hasRested = true
     const views = new Map<string, ReadonlyMap<string, string | undefined>>()
     let items: readonly string[] | undefined
