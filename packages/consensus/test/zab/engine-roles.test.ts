@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { engineDefaults, createEngine, type LeaderTerm, type EnginePorts } from '@quorate/consensus'
 import {
+  decodeLearnerInfo,
   encodeDesignatedLeader,
   noVote,
   PacketType,
@@ -165,6 +166,57 @@ test('an emptied voter that arrives after the agreement is synchronised once the
     intact.send(PacketType.ping, z20, new Uint8Array(0))
   fixture.run(10)
   assert.equal(isSynchronised(), true)
+})
+
+/** A voter that has lost its accepted epoch. It withholds its vote, and asks for a snapshot. */
+const damaged = { id: 2, lastZxid: -1, epoch: -1, capabilities: needsRepair }
+const hasSnapshot = ({ packets }: ScriptedPeer) => packets.some((it) => it.startsWith('SNAP'))
+
+for (const arrival of ['before', 'after'])
+  test(`a damaged voter that arrives ${arrival} the agreement is synchronised once the others have confirmed the leader`, () => {
+    const fixture = remembering([2, 3])
+    elect(fixture, 1)
+    const early = arrival === 'before' ? follow(fixture, fixture.engine, damaged) : undefined
+    const intact = follow(fixture, fixture.engine, { id: 3, lastZxid: z11, epoch: 1 })
+    const repairing = early ?? follow(fixture, fixture.engine, damaged)
+    fixture.run(50)
+    assert.equal(hasSnapshot(repairing), false)
+    intact.send(PacketType.ack, z20)
+    fixture.run(50)
+    assert.equal(hasSnapshot(repairing), false, 'the acknowledgement may be old')
+    for (const _ of intact.packets.filter((it) => it.startsWith('PING')))
+      intact.send(PacketType.ping, z20, new Uint8Array(0))
+    fixture.run(10)
+    fixture.completeAll()
+    assert.equal(hasSnapshot(repairing), true)
+  })
+
+for (const isDamaged of [true, false])
+  test(`a voter that returns for a snapshot ${isDamaged ? 'with damaged files gives the leader no' : 'with intact files gives the leader its'} quorum`, () => {
+    const fixture = remembering([2, 3])
+    elect(fixture, 1)
+    follow(fixture, fixture.engine, { id: 2, lastZxid: z11, epoch: 1 }).hangUp()
+    // Meanwhile, servers 2 and 3 may have committed writes in a later epoch, which only an intact server 2 would report.
+    const intact = { ...damaged, capabilities: 0 }
+    const returned = follow(fixture, fixture.engine, isDamaged ? damaged : intact)
+    fixture.run(50)
+    fixture.completeAll()
+    if (hasSnapshot(returned)) returned.send(PacketType.ack, z20)
+    fixture.run(50)
+    assert.equal(
+      returned.packets.some((it) => it.startsWith('UPTODATE')),
+      !isDamaged,
+    )
+  })
+
+test('a learner tells its leader whether its files are damaged', () => {
+  for (const isDamaged of [true, false]) {
+    const fixture = new RoleFixture({ disk: inEpoch1 })
+    fixture.history.needsSnapshot = isDamaged
+    const [{ data }] = fixture.learn().sent(PacketType.followerInfo)
+    const { capabilities = 0 } = decodeLearnerInfo(data, 0, data.length)
+    assert.equal((capabilities & needsRepair) !== 0, isDamaged)
+  }
 })
 
 test('a vote for a server that cannot enforce grants is withdrawn when a longer log needs them', () => {

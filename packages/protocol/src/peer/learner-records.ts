@@ -80,7 +80,7 @@ export const PeerCapability = {
   longMultis: 4_194_304,
   /** In a notification: the sender has been in sync with a leader. */
   hasData: 16_777_216,
-  /** In a notification: the sender's data is damaged, and it waits for a repair. */
+  /** In a notification or a learner's introduction: the sender's data is damaged, and it waits for a repair. */
   needsRepair: 33_554_432,
 } as const
 

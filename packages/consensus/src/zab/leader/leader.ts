@@ -267,7 +267,7 @@ export class Leader implements HandlerOwner {
       return this.#votersAhead.add({ handler, currentEpoch, lastZxid }, this.nowMs)
     }
     if (this.#sync === undefined) this.#agree()
-    else this.#synchroniseLate(this.#sync, handler)
+    else this.#beginSync(this.#sync, handler)
   }
 
   newLeaderAcknowledged(handler: LearnerHandler, zxid: Zxid): void {
@@ -469,15 +469,19 @@ export class Leader implements HandlerOwner {
     applyTail(this.#parts.window, ports.history)
     this.#sync = new LearnerSync(this.#parts, this.#epoch, () => this.#isEstablished, this.#offers)
     for (const handler of this.#learners.handlers)
-      if (handler.phase === 'awaits-sync') this.#sync.begin(handler)
+      if (handler.phase === 'awaits-sync') this.#beginSync(this.#sync, handler)
     this.#tryEstablish()
   }
 
-  /** An emptied voter would give a deposed leader its quorum back, so the other voters confirm this leader first. */
-  #synchroniseLate(sync: LearnerSync, handler: LearnerHandler): void {
+  /**
+   * An emptied or damaged voter may have forgotten a later epoch, and would give a deposed leader its quorum back. So the other voters
+   * confirm this leader first.
+   */
+  #beginSync(sync: LearnerSync, handler: LearnerHandler): void {
     const { serverId } = handler
-    if (!this.#discovery.isInDoubt(serverId) || !this.#quorums.isVoter(serverId))
-      return sync.begin(handler)
+    const isDamaged = (handler.capabilities & PeerCapability.needsRepair) !== 0
+    const isInDoubt = isDamaged || this.#discovery.isInDoubt(serverId)
+    if (!isInDoubt || !this.#quorums.isVoter(serverId)) return sync.begin(handler)
     const begin = (): void => {
       this.#discovery.cleared(serverId)
       if (!handler.isGone) sync.begin(handler)

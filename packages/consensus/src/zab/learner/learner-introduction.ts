@@ -34,6 +34,7 @@ export function introduceLearner(
     capabilities:
       capabilities |
       grants.capability |
+      (ports.history.needsSnapshot === true ? PeerCapability.needsRepair : 0) |
       (options.hasObserverMasters || isObserver ? 0 : PeerCapability.earlyCommits) |
       (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
       (ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0) |
