@@ -130,6 +130,7 @@ export class ZabEngine {
           this.#mayLead(id) &&
           !isEmptied(ports, id, peerEpoch) &&
           !(this.#damagedPeers.forbidFounding && peerEpoch === 0 && zxid === 0),
+        roundTripMs: () => reachLimit.longestSetupMs,
         capabilities: () =>
           grants.capability |
           dataCapability(ports) |
@@ -247,7 +248,7 @@ export class ZabEngine {
 
   /** A connection of the election has ended. */
   voterDisconnected(serverId: number): void {
-    this.#avoidance.peerLost(serverId)
+    if (!this.#election.isSuspected(serverId)) this.#avoidance.peerLost(serverId)
     this.#election.connectionLost(serverId)
   }
 

@@ -209,6 +209,20 @@ for (const isDamaged of [true, false])
     )
   })
 
+for (const lostId of [2, 3])
+  test(`a winner without followers ${lostId === 2 ? 'is excused if its elector' : 'avoids itself although its silent predecessor'} has disconnected`, () => {
+    const { fixture, engine } = following()
+    fixture.runUntil(() => engine.state === 'looking', 5_000)
+    fixture.completeAll()
+    fixture.notify(2, { leader: 1 })
+    assert.equal(engine.state, 'leading')
+    engine.voterDisconnected(lostId)
+    fixture.run(600)
+    fixture.notify(2, { electionEpoch: voteOf(fixture).electionEpoch + 1 })
+    assert.ok(fixture.reports.includes('VOTER_LEFT'))
+    assert.equal(fixture.reports.includes('LEADER_AVOIDED'), lostId === 3)
+  })
+
 test('a learner tells its leader whether its files are damaged', () => {
   for (const isDamaged of [true, false]) {
     const fixture = new RoleFixture({ disk: inEpoch1 })

@@ -30,6 +30,14 @@ export class ReachLimit {
     this.#ms = 1.5 * Math.max(usualSilenceLimitMs, silenceMs)
   }
 
+  /** The longest of the last connection setups to each election port: at least a round trip to the farthest peer that was dialled. */
+  get longestSetupMs(): number {
+    let longestMs = 0
+    for (const [target, ms] of this.#setupMsByTarget)
+      if (target !== 'quorum') longestMs = Math.max(longestMs, ms)
+    return Math.min(electionSetupMsMax, longestMs)
+  }
+
   /** 1,350 ms by default, in which TCP repeats a lost request. After two failures it doubles, in case the links have slowed down. */
   msFor(serverId: number): number {
     const setups = this.#setupMsByTarget

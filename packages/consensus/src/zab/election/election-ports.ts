@@ -21,6 +21,8 @@ export interface ElectionHost {
   membershipSeen(text: string): void
   /** Whether this server may vote for that one. Default: true. */
   mayLead?(serverId: number, history?: Pick<Vote, 'peerEpoch' | 'zxid'>): boolean
+  /** An upper estimate of the round trip to the other voters. Default: 0. */
+  roundTripMs?(): number
   /** What this server's notifications announce. */
   capabilities?(): number
 }

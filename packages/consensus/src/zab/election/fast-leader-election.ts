@@ -236,6 +236,11 @@ export class FastLeaderElection {
     this.#suspectId = leaderId
   }
 
+  /** Whether that server is the last leader, and has been silent since before this election. */
+  isSuspected(serverId: number): boolean {
+    return serverId === this.#suspectId
+  }
+
   /** The connection to a server has ended, and the proposal may have been lost with it. Resends it, at most once per round. */
   connectionLost(serverId: number): void {
     if (this.#phase !== 'waiting' && this.#phase !== 'finalizing') return
@@ -533,8 +538,16 @@ export class FastLeaderElection {
     if (this.#decideIfComplete()) return
     this.#cancelTimer()
     // Compatibility: only a better vote restarts the finalization timer.
-    const waitMs = this.#options.finalizeWaitMs * 2 ** Math.max(0, this.#missedCount - 1)
-    this.#timer = this.#clock.after(waitMs, () => this.#decide(vote))
+    this.#timer = this.#clock.after(this.#finalizeWaitMs, () => this.#decide(vote))
+  }
+
+  /** A vote that is relayed around a cut link arrives a round trip after the others. */
+  get #finalizeWaitMs(): number {
+    const { finalizeWaitMs } = this.#options
+    if (this.#missedCount === 0) return finalizeWaitMs
+    const doubledMs = finalizeWaitMs * 2 ** (this.#missedCount - 1)
+    const longestMs = finalizeWaitMs * 2 ** (missedCountMax - 1)
+    return Math.min(longestMs, Math.max(doubledMs, this.#host.roundTripMs?.() ?? 0))
   }
 
   /**
