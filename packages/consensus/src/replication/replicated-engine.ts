@@ -411,7 +411,7 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
 
   /** Times out the first attempt to connect to a leader. It can hang for long, and meanwhile this server supports no candidate. */
   #limitFirstAttempt(life: RoleLife): void {
-    life.after(connectLimitMs(this.#server.options), () => {
+    life.after(connectLimitMs(this.#server.options, this.#server.channels.reachLimit), () => {
       const leader = this.#trustedLeader
       if (this.state === 'looking' && leader !== undefined)
         this.#roleEnded({

@@ -1,10 +1,9 @@
 /** Elections while some servers cannot reach each other, and their innocent neighbours. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames, type Dialling } from '@quorate/consensus'
+import { consensusNames } from '@quorate/consensus'
 import { Ensemble } from '../replication/ensemble.ts'
-import type { MemoryServer } from '../world/memory-server.ts'
-import { outageMsOf, type Placement } from './cut-links.ts'
+import { delayDials, outageMsOf, type Placement } from './cut-links.ts'
 
 const tickTimeMs = 2_000
 const usual = { failure: 'drops', behindIds: [], isSilent: true, pauseMs: 0 } as const
@@ -51,23 +50,6 @@ const cases: Record<string, Partial<Placement> & Pick<Placement, 'sites' | 'lead
     behindIds: [2],
     failure: 'refuses',
   },
-}
-
-/** Each connection of the server takes this long, in its handshakes, in the network, or on dead addresses that get a second each. */
-function delayDials(
-  server: MemoryServer,
-  delayMs: number,
-  where: 'handshake' | 'network' | 'name',
-): void {
-  const { dial } = server
-  server.dial = (...request) => {
-    const sinceMs = server.nowMs
-    let step: Dialling = server.after(delayMs, () => (step = dial(...request)))
-    const waitedMs = () => server.nowMs - sinceMs
-    const requestMs = () => ({ handshake: 0, network: waitedMs(), name: waitedMs() % 1_000 })[where]
-    const unansweredMs = () => (waitedMs() < delayMs ? requestMs() : 0)
-    return { cancel: () => step.cancel(), unansweredMs }
-  }
 }
 
 for (const engine of consensusNames) {

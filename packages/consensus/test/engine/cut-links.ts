@@ -1,9 +1,10 @@
 /** Every placement of a cut link or a blocked quorum port and a dead server, in virtual time and with the default settings. */
 import assert from 'node:assert/strict'
-import type { ConsensusName } from '@quorate/consensus'
+import type { ConsensusName, Dialling } from '@quorate/consensus'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import type { PortFailure } from '../world/memory-ensemble.ts'
+import type { MemoryServer } from '../world/memory-server.ts'
 
 export interface Placement {
   /** One letter for each server. The link between sites `a` and `b` is cut. `i` and `o` have quorum connections blocked, in or out. */
@@ -16,6 +17,8 @@ export interface Placement {
   readonly isSilent: boolean
   /** The time between the network's failure and the leader's. */
   readonly pauseMs: number
+  /** The constant round trip of all links, if they are long. */
+  readonly roundTripMs?: number
 }
 
 export const layouts = ['aabbc', 'aabcc', 'abc', 'icc', 'occ', 'icccc', 'occcc']
@@ -46,6 +49,23 @@ export function placementsOf(layout: string): Placement[] {
         .flatMap((behindIds) => deaths.map((death) => ({ sites, leaderId, behindIds, ...death }))),
     ),
   )
+}
+
+/** Each connection of the server takes this long, in its handshakes, in the network, or on dead addresses that get a second each. */
+export function delayDials(
+  server: MemoryServer,
+  delayMs: number,
+  where: 'handshake' | 'network' | 'name',
+): void {
+  const { dial } = server
+  server.dial = (...request) => {
+    const sinceMs = server.nowMs
+    let step: Dialling = server.after(delayMs, () => (step = dial(...request)))
+    const waitedMs = () => server.nowMs - sinceMs
+    const requestMs = () => ({ handshake: 0, network: waitedMs(), name: waitedMs() % 1_000 })[where]
+    const unansweredMs = () => (waitedMs() < delayMs ? requestMs() : (step.unansweredMs?.() ?? 0))
+    return { cancel: () => step.cancel(), unansweredMs }
+  }
 }
 
 /** Applies the network's failure, and ends the leader. */
@@ -92,13 +112,17 @@ export function outageMsOf(
   delayMsMax = 1,
 ): number {
   const prng = new Prng(`${seed}`)
-  const delayMs = () => prng.between(1, delayMsMax)
+  const { roundTripMs = 0 } = placement
+  const delayMs = () => (roundTripMs > 0 ? roundTripMs / 2 : prng.between(1, delayMsMax))
   const voters = idsOf(placement.sites)
-  const ensemble = new Ensemble(engine, { tickTimeMs: 2_000, voters, seed, delayMs }).serve()
+  const ensemble = new Ensemble(engine, { tickTimeMs: 2_000, voters, seed, delayMs })
   const { world, servers } = ensemble
+  // A dial already takes one of the two trips.
+  if (roundTripMs > 0) for (const server of servers) delayDials(server, roundTripMs / 2, 'network')
+  ensemble.serve()
   const dead = world.server(placement.leaderId)
   ensemble.write()
-  world.run(4 * delayMsMax)
+  world.run(4 * delayMsMax + 2 * roundTripMs)
   if (world.leader !== dead) ensemble.leader.member!.transferLeadership(dead.id)
   world.runUntil(() => world.leader === dead)
   ensemble.serve().write()

@@ -152,7 +152,7 @@ export class LeaderSearch implements Activity {
   }
 
   #endRound(): void {
-    const { options, ports } = this.#server
+    const { options, ports, channels } = this.#server
     const { life, found, supported } = this.#parts
     if (this.#isSupported) return supported()
     // Never skip two rounds in a row, or a server that cannot win could block this one forever.
@@ -161,7 +161,13 @@ export class LeaderSearch implements Activity {
     this.#reportWaiting()
     this.#reportExhaustion()
     const backoffMs = electionStepMs(options) * 2 ** Math.min(this.#roundCount++, 8)
-    const delayMs = jittered(Math.min(backoffMs, pollPauseMsMax(options)), ports.random())
+    const random = ports.random()
+    // Servers that have yielded to the same rival end their polls together. Unless they start a trip apart, they split the vote.
+    const spreadMs = this.#hasYielded ? Math.round(random * channels.reachLimit.longestSetupMs) : 0
+    const delayMs = Math.max(
+      spreadMs,
+      jittered(Math.min(backoffMs, pollPauseMsMax(options)), random),
+    )
     this.#nextRound = life.after(delayMs, () => {
       if (this.#unreachable === undefined) this.#beginRound()
       else found(this.#routeTo(this.#unreachable))

@@ -1,5 +1,6 @@
 /** The delays of an election. They scale with the tick, and are capped so that a long tick does not prolong an outage. */
 import type { EngineOptions } from '../../engine/engine-options.ts'
+import type { ReachLimit } from '../../parts/liveness/reach-watch.ts'
 
 /** The base delay of an election, 50 ms by default. It spans several round trips and fsyncs, so one server usually starts first. */
 export function electionStepMs({ tickTimeMs }: EngineOptions): number {
@@ -16,9 +17,12 @@ export function candidacyLimitMs({ tickTimeMs, syncLimit }: EngineOptions): numb
   return tickTimeMs * syncLimit
 }
 
-/** How long a new leader and its followers wait for their connections. */
-export function connectLimitMs({ tickTimeMs }: EngineOptions): number {
-  return 2 * tickTimeMs
+/**
+ * How long a new leader and its followers wait for their connections. On long links, a follower needs extra time to find a quorum port
+ * blocked, and then to connect to the election port.
+ */
+export function connectLimitMs({ tickTimeMs }: EngineOptions, reach: ReachLimit): number {
+  return 2 * tickTimeMs + 2 * reach.longestSetupMs
 }
 
 /** A whole number of milliseconds in [leastMs, 2 × leastMs]. */

@@ -323,10 +323,8 @@ export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOw
     const { tickTimeMs, initLimit } = this.#server.options
     const { nowMs } = this.#server.ports.clock
     const end = { code: 'LEADER_WITHOUT_QUORUM', givesWay: true } as const
-    if (
-      nowMs - this.#startedMs >= connectLimitMs(this.#server.options) &&
-      !this.#peers.isQuorum(() => true)
-    )
+    const limitMs = connectLimitMs(this.#server.options, this.#server.channels.reachLimit)
+    if (nowMs - this.#startedMs >= limitMs && !this.#peers.isQuorum(() => true))
       return { ...end, reason: 'a quorum is not connected to the quorum port' }
     if (nowMs - this.#progressedMs <= initLimit * tickTimeMs) return undefined
     return {
