@@ -6,8 +6,10 @@ import { engineDefaults } from '@quorate/consensus'
 import { ClosedQuorum } from '../checkers/consensus/closed-quorum.ts'
 import { ServiceRecovery } from '../checkers/consensus/service-recovery.ts'
 import { NeedlessLosses } from '../checkers/sessions/needless-losses.ts'
+import type { NetworkConditions } from '../network/conditions.ts'
 import { Prng } from '../prng.ts'
 import type { SimulationOptions, SimulationResult } from '../simulation.ts'
+import { usPerMs } from '../world.ts'
 import { type DrillBed, type DrillBedOptions, PlainDrillBed } from './drill-bed.ts'
 import { DrillClients } from './drill-clients.ts'
 import { type Drill, ledBy } from './drills.ts'
@@ -28,8 +30,7 @@ export async function runDrill(
   const bed: DrillBed = new Bed(drawn)
   const { servers } = bed.root
   const clients = new DrillClients(bed)
-  const latencyMostUs = random.pick([300, 2_000, 10_000])
-  Object.assign(bed.network.conditions, { dialTimeoutUs, latencyMostUs })
+  Object.assign(bed.network.conditions, { dialTimeoutUs }, drawLatency(drill, random))
   bed.checkers.add([new ServiceRecovery(), new NeedlessLosses()])
   bed.world.reported(`DRILL ${drill.name}`)
   const result = await bed.play(async () => {
@@ -45,6 +46,15 @@ export async function runDrill(
     bed.world.observe({ type: 'ended' })
   })
   return { ...result, violation: result.violation && { ...result.violation, drill: drill.name } }
+}
+
+function drawLatency({ roundTripsMs }: Drill, random: Prng): Partial<NetworkConditions> {
+  const short = { latencyMostUs: random.pick([300, 2_000, 10_000]) }
+  const roundTripMs = roundTripsMs === undefined ? 0 : random.pick(roundTripsMs)
+  if (roundTripMs === 0) return short
+  const latencyMostUs = (roundTripMs * usPerMs) / 2
+  const leastPercent = random.pick([50, 90])
+  return { latencyLeastUs: (latencyMostUs * leastPercent) / 100, latencyMostUs }
 }
 
 function drawOptions(drill: Drill, options: SimulationOptions, random: Prng): DrillBedOptions {

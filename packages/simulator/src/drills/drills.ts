@@ -27,6 +27,8 @@ export interface Drill {
   readonly voterCounts: readonly number[]
   /** The drill runs on every so many seeds, in addition to the one whose turn it is. */
   readonly period?: number
+  /** The seed picks one as the round trip of all links. 0 stands for the short links that every drill has by default. */
+  readonly roundTripsMs?: readonly number[]
   /** Settings that the drill needs, in place of drawn ones. */
   readonly settings?: DrillBedOptions['settings']
   readonly run: (stage: Stage) => Promise<void>
@@ -286,7 +288,13 @@ export const drills: readonly Drill[] = [
   { name: 'drill.slow-disks', voterCounts: [3, 5, 5, 5], run: slowDisks },
   { name: 'drill.graceful-stops', voterCounts: [3, 3, 5], run: gracefulStops },
   { name: 'drill.lagging-link', voterCounts: [3, 3, 3, 5], run: laggingLink },
-  { name: 'drill.cut-links', voterCounts: [3, 5, 5], period: 5, run: cutLinks },
+  {
+    name: 'drill.cut-links',
+    voterCounts: [3, 5, 5],
+    period: 5,
+    roundTripsMs: [0, 0, 0, 150, 300, 600],
+    run: cutLinks,
+  },
   {
     name: 'drill.busy-holders',
     voterCounts: [3],
