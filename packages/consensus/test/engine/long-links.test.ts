@@ -1,4 +1,4 @@
-/** Elections at round trips of 600 ms, with cut links and without. */
+/** Elections on long links, with cut links and without. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ConsensusName, consensusNames } from '@quorate/consensus'
@@ -6,6 +6,7 @@ import { Ensemble } from '../replication/ensemble.ts'
 import { delayDials, outageMsOf, type Placement } from './cut-links.ts'
 
 const roundTripMs = 600
+const delayMs = () => roundTripMs / 2
 const usual = { behindIds: [], isSilent: true, pauseMs: 0, roundTripMs }
 const cases: Record<string, Placement> = {
   'the best vote is relayed a round trip late': {
@@ -32,7 +33,6 @@ const cases: Record<string, Placement> = {
 /** Five servers whose leader has just crashed. */
 function withoutLeader(engine: ConsensusName) {
   const voters = [1, 2, 3, 4, 5]
-  const delayMs = () => roundTripMs / 2
   const ensemble = new Ensemble(engine, { tickTimeMs: 2_000, voters, delayMs })
   for (const server of ensemble.servers) delayDials(server, roundTripMs / 2, 'network')
   const { world, leader, followers } = ensemble.serve()
@@ -65,4 +65,12 @@ test('zab: followers wait for a distant winner that opens its quorum port a seco
   world.runUntilServing(followers, 4_000)
   assert.equal(world.leader?.id, 4)
   assert.ok(!world.hasReported('LEADER_UNREACHABLE'))
+})
+
+test('raft: servers that have yielded to an unreachable rival do not always split the vote', () => {
+  const placement = { ...usual, sites: 'aacbc', leaderId: 5, failure: 'drops' } as const
+  const outagesMs = Array.from({ length: 20 }, (_, jitter) =>
+    outageMsOf('raft', { ...placement, roundTripMs: 300 }, jitter + 1),
+  )
+  assert.ok(outagesMs.filter((ms) => ms < 6_000).length >= 5, outagesMs.join())
 })
