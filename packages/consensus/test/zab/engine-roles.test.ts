@@ -151,22 +151,32 @@ for (const lastZxid of [z11, z12])
     )
   })
 
-test('an emptied voter that arrives after the agreement is synchronised once the others have confirmed the leader', () => {
-  const fixture = remembering([2, 3])
-  elect(fixture, 1)
-  const intact = follow(fixture, fixture.engine, { id: 3, lastZxid: z11, epoch: 1 })
-  const emptied = follow(fixture, fixture.engine, { id: 2, lastZxid: 0, epoch: 0 })
-  const isSynchronised = () => emptied.packets.some((it) => /^(?:DIFF|SNAP|NEWLEADER)/.test(it))
-  fixture.run(50)
-  assert.equal(isSynchronised(), false)
-  intact.send(PacketType.ack, z20)
-  fixture.run(50)
-  assert.equal(isSynchronised(), false, 'the acknowledgement may be old')
-  for (const _ of intact.packets.filter((it) => it.startsWith('PING')))
-    intact.send(PacketType.ping, z20, new Uint8Array(0))
-  fixture.run(10)
-  assert.equal(isSynchronised(), true)
-})
+/** A voter that has stored the epoch, and then lost its connection, withholds its vote when it returns. */
+for (const [arrival, epoch] of [
+  ['before', 0],
+  ['after', 0],
+  ['before', -1],
+  ['after', -1],
+] as const)
+  test(`an emptied voter that ${epoch === 0 ? 'arrives' : 'returns'} ${arrival} the agreement is synchronised once the others have confirmed the leader`, () => {
+    const fixture = remembering([2, 3])
+    elect(fixture, 1)
+    const connect = () => follow(fixture, fixture.engine, { id: 2, lastZxid: 0, epoch })
+    const early = arrival === 'before' ? connect() : undefined
+    const intact = follow(fixture, fixture.engine, { id: 3, lastZxid: z11, epoch: 1 })
+    const emptied = early ?? connect()
+    const isSynchronised = () => emptied.packets.some((it) => /^(?:DIFF|SNAP|NEWLEADER)/.test(it))
+    fixture.run(50)
+    assert.equal(isSynchronised(), false)
+    intact.send(PacketType.ack, z20)
+    fixture.run(50)
+    assert.equal(isSynchronised(), false, 'the acknowledgement may be old')
+    for (const _ of intact.packets.filter((it) => it.startsWith('PING')))
+      intact.send(PacketType.ping, z20, new Uint8Array(0))
+    fixture.run(10)
+    fixture.completeAll()
+    assert.equal(isSynchronised(), true)
+  })
 
 /** A voter that has lost its accepted epoch. It withholds its vote, and asks for a snapshot. */
 const damaged = { id: 2, lastZxid: -1, epoch: -1, capabilities: needsRepair }

@@ -55,13 +55,15 @@ export class MemberClient extends JobProcess {
   protected override open(): void {
     const onExpired = this.random.chance(0.6) ? 'renew' : 'end'
     const zk = this.makeClient({ onExpired })
+    let timeoutMs = zk.timeout
     zk.on(
       'state',
       this.guarded(zk, ({ state }: StateChange) => {
+        if (state === 'connected') timeoutMs = zk.timeout
         if (state === 'connected') this.#begin(zk)
         else if (state === 'idle') this.#connectLater(zk)
         if (state !== 'expired') return
-        if (onExpired === 'renew') return this.#sessionLost(zk)
+        if (onExpired === 'renew') return this.#sessionLost(timeoutMs)
         this.#tell(zk, { type: 'memberEnded', client: this.host.name })
         this.#jobs = []
         this.openAnother()
@@ -122,10 +124,10 @@ export class MemberClient extends JobProcess {
     if (zk === this.zk) this.parts.world.observe(observation)
   }
 
-  #sessionLost({ timeout }: ZooKeeper): void {
+  #sessionLost(timeoutMs: number): void {
     if (this.#hasLostLastSession) return
     this.#hasLostLastSession = this.isStopping
-    this.#lastWritesEndMs = this.host.monotonicMs + lastWritesMsOf(timeout)
+    this.#lastWritesEndMs = this.host.monotonicMs + lastWritesMsOf(timeoutMs)
   }
 
   #rest(): void {

@@ -6,7 +6,7 @@
  * 2. The epoch is agreed when a quorum of voters has accepted it and none of them is ahead of the leader.
  * 3. A non-voter can raise the epoch, but does not count towards a quorum (ZOOKEEPER-2959).
  * 4. A voter that has lost its data counts only if all voters have accepted, since an absent one may have the last copy of a write.
- * 5. If it arrives after the agreement, it is in doubt: it may have served in a later epoch before its loss.
+ * 5. Unless the agreement has needed it, it is in doubt: it may have served in a later epoch before its loss.
  */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { QuorumSystem } from '../../quorum/quorum-system.ts'
@@ -27,7 +27,6 @@ export class Discovery {
   readonly #reported: Set<number>
   readonly #accepted: Set<number>
   readonly #emptied = new Set<number>()
-  readonly #emptiedLate = new Set<number>()
   readonly #answered = new Set<number>()
   #highest: number
   #epoch: number | undefined
@@ -59,14 +58,14 @@ export class Discovery {
     return this.#answered.has(serverId) && !this.#accepted.has(serverId)
   }
 
-  /** Whether the learner has arrived empty after the agreement. That stays so if it reconnects, until {@link cleared}. */
+  /** Whether the learner has arrived empty. That stays so if it reconnects, until {@link cleared}. */
   isInDoubt(serverId: number): boolean {
-    return this.#emptiedLate.has(serverId)
+    return this.#emptied.has(serverId)
   }
 
   /** A quorum without this learner has confirmed that no later epoch exists. */
   cleared(serverId: number): void {
-    this.#emptiedLate.delete(serverId)
+    this.#emptied.delete(serverId)
   }
 
   /** A learner has reported its acceptedEpoch. */
@@ -100,15 +99,16 @@ export class Discovery {
     readonly lastZxid: Zxid
   }): boolean {
     this.#answered.add(learner.serverId)
-    const isEmptied = this.#parts.isEmptied(learner.serverId, learner.currentEpoch)
-    if (this.#isAgreed && isEmptied) this.#emptiedLate.add(learner.serverId)
+    // Without a vote, only the zxid shows that the learner is empty.
+    const learnerEpoch =
+      learner.currentEpoch === -1 && learner.lastZxid === 0 ? 0 : learner.currentEpoch
+    if (this.#parts.isEmptied(learner.serverId, learnerEpoch)) this.#emptied.add(learner.serverId)
     if (this.#isAgreed || learner.currentEpoch === -1) return true
     const { currentEpoch, lastZxid } = this.#parts
     const isAhead =
       learner.currentEpoch > currentEpoch ||
       (learner.currentEpoch === currentEpoch && learner.lastZxid > lastZxid)
     if (isAhead) return false
-    if (isEmptied) this.#emptied.add(learner.serverId)
     if (learner.lastZxid !== -1) this.#accepted.add(learner.serverId)
     return true
   }
@@ -119,7 +119,9 @@ export class Discovery {
       return false
     const isUnanimous = this.#parts.quorums().voterIds.every((id) => this.#accepted.has(id))
     const intact = [...this.#accepted].filter((id) => !this.#emptied.has(id))
-    if (!isUnanimous && !this.#hasQuorum(new Set(intact))) return false
+    const needsEmptied = !this.#hasQuorum(new Set(intact))
+    if (needsEmptied && !isUnanimous) return false
+    if (needsEmptied) this.#emptied.clear()
     this.#isAgreed = true
     return true
   }
