@@ -49,6 +49,8 @@ export class MemberClient extends JobProcess {
 
   override stop(): void {
     super.stop()
+    // A move ends a local session, and with it any write that repairs a node.
+    this.movesAround = false
     this.later(restMs, 'reports its view', () => this.#rest())
   }
 
@@ -127,7 +129,8 @@ export class MemberClient extends JobProcess {
   #sessionLost(timeoutMs: number): void {
     if (this.#hasLostLastSession) return
     this.#hasLostLastSession = this.isStopping
-    this.#lastWritesEndMs = this.host.monotonicMs + lastWritesMsOf(timeoutMs)
+    const endMs = this.host.monotonicMs + lastWritesMsOf(timeoutMs)
+    this.#lastWritesEndMs = Math.max(this.#lastWritesEndMs, endMs)
   }
 
   #rest(): void {
