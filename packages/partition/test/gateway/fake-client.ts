@@ -74,6 +74,12 @@ export class FakeClient implements ClientLink {
     })
   }
 
+  /** The xids of the frames that have arrived since the last call. */
+  takeXids(): number[] {
+    this.#settle()
+    return this.frames.splice(0).map((frame) => readInt32(frame, 0))
+  }
+
   takeReply<Body>(codec: Codec<Body>): {
     readonly xid: number
     readonly zxid: number

@@ -1,6 +1,7 @@
 /** The time limit on moving a lane back to this server's replica. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Xid } from '@quorate/protocol'
 import { GatewayBed, timeoutMs } from './gateway-bed.ts'
 
 /** A client's write has waited for the return of its lane to group 1 until just before the limit. */
@@ -32,7 +33,7 @@ test('a later return lets requests pass, is given up, and is repeated after a se
   bed.release(1)
   assert.deepEqual([old.isOpen, standby.isOpen], [true, false])
   bed.lane(0).reply()
-  assert.deepEqual(client.take(), ['Ok'])
+  assert.deepEqual(client.takeXids(), [Xid.ping, 2])
   bed.pass(timeoutMs - 500)
   assert.ok(old.isOpen)
   bed.pass(1_000)

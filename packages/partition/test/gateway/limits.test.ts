@@ -184,7 +184,10 @@ test('a request that waits for longer than the session timeout closes the connec
   const client = bed.connect()
   bed.withhold(1)
   client.read('/t/a')
-  bed.pass(timeoutMs)
+  for (let pingCount = 0; pingCount < 3; pingCount++) {
+    bed.pass(timeoutMs / 3)
+    client.send(OpCode.ping, undefined, Xid.ping)
+  }
   assert.ok(!client.isClosed)
   bed.pass(1_000)
   assert.deepEqual(bed.codes, ['GROUP_UNAVAILABLE'])

@@ -187,6 +187,12 @@ export class ClientOutput {
     this.event(frame, 0, frame.length)
   }
 
+  heartbeat(): void {
+    if (!this.#accepts(0)) return
+    this.#connection.sendHeartbeat()
+    this.#flushSoon()
+  }
+
   pushChanges(pushed: PushedChangePage): void {
     const frame = new JuteWriter(256, this.#shared.environment.platform)
     replyHeader.encode(frame, { xid: Xid.changes, zxid: -1, err: ErrorCode.Ok })

@@ -5,6 +5,7 @@
  * 2. After a refusal the lane refuses the later requests too. When all have been answered, they are sent again in the same order.
  * 3. The gateway's own reply is written only while no request is in flight.
  * 4. While a lane returns to this server's replica, only pings are taken, for at most a quarter of the session timeout.
+ * 5. Whatever makes the gateway hold a request or its reply, the client gets heartbeats until its next reply.
  */
 import {
   assertInvariant,
@@ -37,6 +38,7 @@ import type { Request } from '../routing/request.ts'
 import { kindsFiredBy } from '../watches/lane-watches.ts'
 import type { ClientOutput } from './client-output.ts'
 import type { ClientSession } from './client-session.ts'
+import { Heartbeats } from './heartbeats.ts'
 import { returnLane } from './lane-return.ts'
 import type { GroupLane } from './lanes.ts'
 import { ReadFreshness } from './read-freshness.ts'
@@ -52,6 +54,7 @@ export class Dispatcher {
   readonly #output: ClientOutput
   readonly #session: ClientSession
   readonly #freshness: ReadFreshness
+  readonly #heartbeats: Heartbeats
   /** Undefined until the client opens a stream. */
   #streams: ChangeStreams | undefined
   #taskCount = 0
@@ -61,9 +64,6 @@ export class Dispatcher {
   #refused: { readonly request: Request; readonly err: number } | undefined
   /** The failed attempts since the last reply. */
   #failureCount = 0
-  /** Whether a request has been refused since the last reply. */
-  #isRetrying = false
-  #sendsHeartbeats = false
 
   constructor(
     watches: WatchRouter,
@@ -78,6 +78,7 @@ export class Dispatcher {
     this.#output = output
     this.#session = session
     this.#freshness = new ReadFreshness(session)
+    this.#heartbeats = new Heartbeats(output, session)
   }
 
   /** Whether a request is waiting, or has not been answered. */
@@ -92,6 +93,13 @@ export class Dispatcher {
   advance(): void {
     this.#takeRequests()
     this.#streams?.advance()
+    if (this.#holdsRequest) this.#heartbeats.requestHeld()
+  }
+
+  /** Whether a request waits for the gateway, and not only for its group's reply or for admission. */
+  get #holdsRequest(): boolean {
+    if (this.#taskCount > 0) return true
+    return (!this.#order.isIdle || this.#returning?.phase === 'blocking') && this.#requests.isBusy
   }
 
   /** Starts to move the lanes that lead to other servers without need. @returns whether there are any */
@@ -285,7 +293,7 @@ export class Dispatcher {
 
   #reply(request: Request, bytes: Uint8Array, start: number, end: number): void {
     this.#failureCount = 0
-    this.#isRetrying = false
+    this.#heartbeats.replied()
     this.#output.reply(request, bytes, start, end, this.#order.isIdle)
     this.#requests.answered(request, this.#output.nextHeaderZxid(false))
   }
@@ -302,20 +310,6 @@ export class Dispatcher {
     if (lane.isOpen) lane.port.reset()
     this.#rewind()
     this.#run(this.#recover(refused.request, refused.err))
-    this.#isRetrying = true
-    if (!this.#sendsHeartbeats) this.#session.tasks.run(this.#sendHeartbeats())
-  }
-
-  /** A move takes seconds on slow disks, and the client's pings wait behind the refused request. */
-  *#sendHeartbeats(): Task {
-    const session = this.#session
-    this.#sendsHeartbeats = true
-    for (;;) {
-      yield* session.tasks.sleep(Math.ceil(session.timeoutMs / 6))
-      if (!this.#isRetrying) break
-      if (session.isServed) session.connection.sendHeartbeat()
-    }
-    this.#sendsHeartbeats = false
   }
 
   #rewind(): void {
