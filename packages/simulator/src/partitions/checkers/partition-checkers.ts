@@ -116,6 +116,7 @@ export class PartitionCheckers {
     const text = new CommitText(commit)
     scheduler.note(`group${group}`, 'commits index % (%): %', commit.index, zxid, text)
     for (const name of milestonesOf(this.history, commit)) world.reported(`PARTITIONS ${name}`)
+    if (group === 0) this.#isolation.observeRootCommit(txn)
     world.observe({ type: 'committing', commit })
     const problem = this.history.apply(commit)
     if (problem === undefined) this.singleLog.append(commit, txn)

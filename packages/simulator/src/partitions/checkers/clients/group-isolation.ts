@@ -1,7 +1,8 @@
 import type { GroupId } from '@quorate/partition'
+import { OpCode, type SessionId, type Txn } from '@quorate/protocol'
 import type { Checker } from '../../../checkers/checker.ts'
 import { writesIn } from '../../../client/operation.ts'
-import type { Invoked, Observation } from '../../../history/observation.ts'
+import type { Connected, Invoked, Observation } from '../../../history/observation.ts'
 import { isTenant } from '../../../workload/guarded.ts'
 import { usPerMs } from '../../../world.ts'
 import type { CombinedHistory, Commit } from '../../model/combined-history.ts'
@@ -14,6 +15,7 @@ interface Connection {
   /** Whether the connection has a recursive watch above the movable subtrees, or has sent a request that goes to all groups. */
   usesAllGroups: boolean
   isLeaving: boolean
+  handshake?: Connected
 }
 
 /** A client notices within this time that a replica has lost its state. */
@@ -29,6 +31,8 @@ const fanOutTypes: ReadonlySet<string> = new Set([
  *
  * 1. Neither an election nor a move disconnects anybody.
  * 2. A replica that starts, stops or reloads its tree has lost its lanes and its journal. That may disconnect only the clients of its group.
+ * 3. As an exception to rule 1, a new term of the root group disconnects a client whose timeout is not the one in the log. The new leader
+ *    learns the timeout from its reconnect.
  */
 export class GroupIsolation implements Checker {
   readonly name = 'group-isolation'
@@ -39,6 +43,8 @@ export class GroupIsolation implements Checker {
   readonly #resetAtUsByGroup = new Map<GroupId, number>()
   /** The replicas that have not served since they loaded their tree. */
   readonly #loaded = new Set<string>()
+  readonly #loggedTimeoutMsBySession = new Map<SessionId, number>()
+  readonly #rootTermAtUsByServer = new Map<string, number>()
 
   constructor(history: CombinedHistory) {
     this.#history = history
@@ -46,6 +52,8 @@ export class GroupIsolation implements Checker {
 
   observeReplica(group: GroupId, observation: Observation, atUs: number): void {
     const { type } = observation
+    if (type === 'termStarted' && group === 0)
+      this.#rootTermAtUsByServer.set(observation.server, atUs)
     // A replica gives up its tree before it loads the next one, and a client may notice that first.
     if (type === 'synchronised' && observation.kind !== 'DIFF')
       this.#resetAtUsByGroup.set(group, atUs)
@@ -60,6 +68,11 @@ export class GroupIsolation implements Checker {
       this.#resetAtUsByGroup.set(group, atUs)
   }
 
+  observeRootCommit({ header, body }: Txn): void {
+    if (body.type === OpCode.createSession)
+      this.#loggedTimeoutMsBySession.set(header.clientId, body.timeOut)
+  }
+
   #committing({ control }: Commit): undefined {
     for (const [unit, record] of control?.units ?? [])
       for (const { units, groups } of this.#connections.values())
@@ -69,18 +82,28 @@ export class GroupIsolation implements Checker {
   observe(observation: Observation, atUs: number): string | undefined {
     if (observation.type === 'committing') return this.#committing(observation.commit)
     if (observation.type === 'dialled') this.#realClients.add(observation.client)
+    if (observation.type === 'connected')
+      this.#connection(observation.connection).handshake = observation
     if (observation.type === 'invoked') this.#invoked(observation)
     if (observation.type !== 'disconnected') return undefined
     const connection = this.#connection(observation.connection)
     this.#connections.delete(observation.connection)
     // A tenant also loses its connection with its password.
     if (this.#realClients.has(observation.client) || isTenant(observation.client)) return undefined
+    if (this.#mustRenegotiate(connection, atUs)) return undefined
     const reset = [...this.#resetAtUsByGroup]
       .filter(([, resetAtUs]) => atUs - resetAtUs < noticeUs)
       .map(([group]) => group)
     const { groups, usesAllGroups, isLeaving } = connection
     if (isLeaving || reset.some((group) => usesAllGroups || groups.has(group))) return undefined
     return `${observation.client} lost n${observation.connection}; it used the groups [${[...groups].join(', ')}], and the groups in which a replica has recently lost its state are [${reset.join(', ')}]`
+  }
+
+  #mustRenegotiate({ handshake }: Connection, atUs: number): boolean {
+    if (handshake === undefined) return false
+    const termAtUs = this.#rootTermAtUsByServer.get(handshake.server) ?? -Infinity
+    const loggedMs = this.#loggedTimeoutMsBySession.get(handshake.session) ?? handshake.timeoutMs
+    return loggedMs !== handshake.timeoutMs && atUs - termAtUs < noticeUs
   }
 
   #invoked({ connection: id, operation }: Invoked): void {
