@@ -25,7 +25,7 @@ export class Server implements RunningServer {
   readonly failure: Promise<ServerError>
   readonly operations: ServerOperations
   readonly #core: ServerCore
-  /** Closes the credentials and releases the lock, unless they are the caller's. */
+  /** Runs when the files no longer change. It closes the credentials and releases the lock, unless they are the caller's. */
   readonly #release: () => void
   #ticker: Ticker | undefined
   #stopFollowing: (() => void) | undefined
@@ -55,7 +55,10 @@ export class Server implements RunningServer {
       const { superDigest } = security.administrator ?? config
       const own = { ...options, security, config: { ...config, superDigest } }
       const { core, views } = await assemble(own)
-      server = new Server(core, operationsOf(core, views), release)
+      server = new Server(core, operationsOf(core, views), () => {
+        options.copyLacked?.(core.files.space.ledger.takeCopyLack())
+        release()
+      })
       await server.#open(options.reloader)
       security.audit?.serverStarted()
       return server

@@ -171,14 +171,20 @@ export class DirectoryManager {
     parts.ledger.withdraw()
     if (copyFailure === undefined || !parts.isDiskFull(copyFailure)) return
     codeProbe('repair.copy-does-not-fit')
-    const { logFreeBytes = Infinity, unitBytes } = yield* called(parts.measureVolumes)
-    const roomBytes = roomUnits * unitBytes
+    const volumes = yield* called(parts.measureVolumes)
+    const { logFreeBytes = Infinity } = volumes
+    const roomBytes = roomUnits * volumes.unitBytes
+    const files = yield* directory.inventory()
     const lack =
       logFreeBytes < roomBytes
         ? { volume: 'log' as const, bytes: roomBytes - logFreeBytes }
-        : lackForCopy(yield* directory.inventory(), roomBytes)
+        : lackForCopy(files, roomBytes)
     const isDisputed = replica.damage === undefined && replica.inspection.disputeState !== undefined
     yield* makeRoom([{ directory, data: isDisputed ? 'disputed' : 'repairing' }], [lack])
+    // The other groups may still be running, so the server frees their files later. It makes room for the log in any case.
+    if (!volumes.isPartitioned || lack.volume === 'log') return
+    const freedBytes = bytesOf(files, 'data') - bytesOf(yield* directory.inventory(), 'data')
+    parts.ledger.addCopyLack(Math.max(lack.bytes - freedBytes, 0))
   }
 
   *#measure(revision: number | undefined): Task<Measurement> {

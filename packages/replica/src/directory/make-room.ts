@@ -78,7 +78,11 @@ export function* makeRoom(
 /** The size of a leader's data is unknown until it has arrived, so the next attempt gets twice the room of the one that failed. */
 export function lackForCopy(files: Inventory, roomBytes: number): Lack {
   const receivedBytes = bytesOf(ofKind(files, 'unfinished', 'trash'))
-  const bytes = receivedBytes + Math.max(receivedBytes, roomBytes)
+  return estimatedLack(receivedBytes + Math.max(receivedBytes, roomBytes))
+}
+
+/** A lack of space for a leader's data. Freeing a part of it may be enough. */
+export function estimatedLack(bytes: number): Lack {
   return { volume: 'data', bytes, isEstimate: true }
 }
 

@@ -43,6 +43,8 @@ export const noUsage: SpaceUsage = {
 }
 
 const names = Object.keys(noUsage) as (keyof SpaceUsage)[]
+const threadCountAt = names.length
+const copyLackAt = names.length + 1
 
 export class SpaceLedger {
   readonly sums: BigInt64Array
@@ -50,12 +52,22 @@ export class SpaceLedger {
 
   /** @param sums those of another replica of the same server */
   constructor(sums?: BigInt64Array) {
-    this.sums = sums ?? new BigInt64Array(new SharedArrayBuffer(8 * (names.length + 1)))
+    this.sums = sums ?? new BigInt64Array(new SharedArrayBuffer(8 * (copyLackAt + 1)))
   }
 
   /** One shared element, which counts the threads that search the kept files. */
   get threadCount(): BigInt64Array {
-    return this.sums.subarray(names.length)
+    return this.sums.subarray(threadCountAt, threadCountAt + 1)
+  }
+
+  /** A replica has stopped because its leader's data did not fit, and its own files have freed this much too little. */
+  addCopyLack(bytes: number): void {
+    Atomics.add(this.sums, copyLackAt, BigInt(Math.ceil(bytes)))
+  }
+
+  /** Returns and resets the sum of {@link addCopyLack}. Call it when all replicas have stopped, so that their files may be removed. */
+  takeCopyLack(): number {
+    return Number(Atomics.exchange(this.sums, copyLackAt, 0n))
   }
 
   withdraw(): void {

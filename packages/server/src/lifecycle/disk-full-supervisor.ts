@@ -24,7 +24,7 @@ import type { ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { withAbsolutePaths, openDirectories } from '../storage/open-directories.ts'
 import { claimDirectory } from '../storage/engine-check.ts'
-import { RoomMaker } from '../storage/space/stopped-replicas.ts'
+import { makeRoomForCopy, RoomMaker } from '../storage/space/stopped-replicas.ts'
 import { isStoredMode } from '../storage/tree-stores.ts'
 
 export interface SupervisorOptions {
@@ -42,6 +42,8 @@ export interface SupervisorOptions {
   readonly begin: (how: {
     readonly config: ServerConfig
     readonly isDiskless: boolean
+    /** See `ServerOptions.copyLacked`. A start that fails calls it too. */
+    readonly copyLacked?: (bytes: number) => void
   }) => Promise<RunningServer>
   /**
    * Called once, when the directories are locked. It returns the configuration that the server runs with.
@@ -75,6 +77,8 @@ export class DiskFullSupervisor implements RunningServer {
   readonly #options: SupervisorOptions
   readonly #log: LogSink<LogCode>
   readonly #lock: Releasable
+  /** What the stopped server's groups lacked for their leaders' data, and has not been freed yet. */
+  readonly #copyLack: { bytes: number }
   readonly #damageRestarts = new DamageRestarts()
   #server: RunningServer
   #isStopped = false
@@ -98,6 +102,7 @@ export class DiskFullSupervisor implements RunningServer {
     const lock = openDirectories(resolved, machineOf(given), log)
     try {
       const config = prepare === undefined ? resolved : await prepare(resolved)
+      const copyLack = { bytes: 0 }
       let isClaimed = false
       const claimAndBegin: typeof begin = async (how) => {
         const machine = machineOf(given)
@@ -106,23 +111,34 @@ export class DiskFullSupervisor implements RunningServer {
           await claimDirectory(disk, config, machine.directoryTree)
           isClaimed = true
         }
-        return await begin(how)
+        return await begin({ ...how, copyLacked: (bytes) => (copyLack.bytes += bytes) })
       }
       const server = await claimAndBegin({ config, isDiskless: false }).catch((error: unknown) => {
         if (!isDiskFull(error)) throw error
         return failedServer(config, error as ServerError)
       })
-      return new DiskFullSupervisor({ ...given, config, begin: claimAndBegin }, lock, server)
+      return new DiskFullSupervisor(
+        { ...given, config, begin: claimAndBegin },
+        lock,
+        server,
+        copyLack,
+      )
     } catch (error) {
       lock.release()
       throw error
     }
   }
 
-  private constructor(options: SupervisorOptions, lock: Releasable, server: RunningServer) {
+  private constructor(
+    options: SupervisorOptions,
+    lock: Releasable,
+    server: RunningServer,
+    copyLack: { bytes: number },
+  ) {
     this.#options = options
     this.#log = options.log
     this.#lock = lock
+    this.#copyLack = copyLack
     this.#server = server
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
     this.removed = new Promise((resolve) => void this.#watchMembership(resolve))
@@ -256,6 +272,8 @@ export class DiskFullSupervisor implements RunningServer {
     const stopped = { config, machine: machineOf(this.#options), log: this.#log, problems }
     for (;;) {
       await this.#server.stop()
+      if (!this.#isStopped) await (this.#probing = makeRoomForCopy(stopped, this.#copyLack.bytes))
+      this.#copyLack.bytes = 0
       const room = (this.#room = new RoomMaker(stopped, this.#room?.freeBytes))
       if (!this.#isStopped) await (this.#probing = room.make())
       if (!needsDisk) await this.#startDiskless()

@@ -27,6 +27,8 @@ export interface ServerOptions {
   readonly peerProof?: ProofWatch | undefined
   /** Called after a member's configuration has changed. */
   readonly membershipChanged?: (() => void) | undefined
+  /** Called when the server has stopped, with the space that its groups still lack for their leaders' data. */
+  readonly copyLacked?: ((bytes: number) => void) | undefined
   /** For `quorate server`. Default: the server cannot reload its configuration. */
   readonly reloader?: ConfigReloader | undefined
   /** Where the server reads OpenTelemetry's variables (`OTEL_*`), such as `process.env`. Default: it reads none. */

@@ -93,6 +93,28 @@ it('a full disk costs the retained changes, if that is necessary and lets writes
   }
 })
 
+it('a start that fails gives up files for the copy that one of its groups could not store', async () => {
+  const disk = new MemoryDisk()
+  for (const zxid of [1, 2, 3])
+    disk.install(`/no/data/undo-1/snapshot.${zxid}`, new Uint8Array(1_000))
+  const log = new LineLog()
+  let starts = 0
+  const server = await start({
+    log,
+    config: { ...config, dataDir: '/no/data', dataLogDir: '/no/data' },
+    machine: { ...machine, openDisk: () => disk },
+    async begin({ isDiskless, copyLacked }) {
+      if (isDiskless || ++starts > 2) return fakeServer()
+      // The second failure has another cause, so it must cost no further file.
+      if (starts === 1) copyLacked!(1_000)
+      throw full
+    },
+  })
+  await log.until('DISK_HAS_ROOM')
+  await server.stop()
+  assert.equal(disk.list('/no/data/undo-1').length, 2)
+})
+
 it('a stopped server gives way again if freed space is taken later, but not if it never shows', async () => {
   for (const [freeMbs, leftCount] of [
     [[0, 8, 5, 8], 1],

@@ -83,6 +83,34 @@ describe('a partitioned ensemble', { timeout: 120_000 }, () => {
     assert.equal(existsSync(`${snapshot}0`), false)
   })
 
+  it("removes the root group's files if the repair of a data group does not fit", async (t) => {
+    const ensemble = await createEnsemble(t, partitioned)
+    for (const id of ensemble.ids) await ensemble.start(id, unthreaded)
+    await untilGroupsServe(ensemble.server(1), 1)
+    for (const path of ['/t', '/t/a']) {
+      await create(ensemble.server(1), path)
+      await ensemble.server(1).operations!.snapshots.take()
+    }
+    assert.deepEqual(await placed(ensemble.server(1), ['/t/a']), [1])
+    await ensemble.stop(1)
+    const oldestOfRoot = `${ensemble.directory(1)}/version-2/snapshot.0`
+    const group = `${ensemble.directory(1)}/groups/1/version-2`
+    assert.ok(existsSync(oldestOfRoot))
+    writeFileSync(`${group}/currentEpoch`, '')
+    let failureCount = 0
+    const tight = machineThatOpens((path, open) => {
+      if (!path.startsWith(`${group}/snapshot.`) || !existsSync(oldestOfRoot)) return open()
+      failureCount++
+      throw new DiskError('ENOSPC', 'no space is left')
+    })
+    await ensemble.start(1, tight)
+    await ensemble.log(1).until('DISK_HAS_ROOM')
+    assert.equal(existsSync(oldestOfRoot), false)
+    await untilGroupsServe(ensemble.server(1), 1)
+    await assertReadable(ensemble.server(1), '/t/a')
+    assert.equal(failureCount, 1)
+  })
+
   for (const engine of ['zab', 'raft'])
     it(`refills a founder that has lost its disk, which then votes, with ${engine}`, async (t) => {
       const ensemble = await createEnsemble(t, `${partitioned}\nquorate.consensus=${engine}`)

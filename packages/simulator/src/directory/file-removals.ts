@@ -135,7 +135,7 @@ function keptCountOf({ retention, isDamaged, isStopped, isStored }: FileRemoved)
 /** A running server wants room for one more copy, or two with partitions, and a quarter of the remaining space. */
 function isShort(it: FileRemoved): boolean {
   const { freeBytes, usedBytes, copyBytes } = it
-  if (it.isStopped) return it.isCopying || freeBytes < it.wantedBytes
+  if (it.isStopped) return it.isCopying || it.isForOtherCopy === true || freeBytes < it.wantedBytes
   const spareBytes = Math.max(freeBytes + usedBytes - (it.isStored ? 0 : 2 * copyBytes), 0)
   return freeBytes < (it.isPartitioned ? 2 : 1) * copyBytes + spareBytes / 4
 }

@@ -4,6 +4,8 @@ import type { ServerDriver, ServerReplica } from '@quorate/replica'
 import {
   DataDirectory,
   DirectoryManager,
+  estimatedLack,
+  type Lack,
   makeRoom,
   type Measurement,
   runTask,
@@ -39,7 +41,14 @@ export type Trouble = 'dispute' | 'finding' | 'corruption'
 
 /** The pauses between rounds. Some servers take dozens of snapshots per second, and a round for each would slow a run down. */
 const pausesMs = { short: 100, afterSnapshot: 500, idle: 2_000 }
-const noFacts = { recoveredZxid: 0, undoZxid: 0, isCopying: false, wantedBytes: 0, spaceBytes: 0 }
+const noFacts = {
+  recoveredZxid: 0,
+  undoZxid: 0,
+  isCopying: false,
+  isForOtherCopy: false,
+  wantedBytes: 0,
+  spaceBytes: 0,
+}
 const unknown = {
   copyBytes: 0,
   isPurgeDue: false,
@@ -182,6 +191,8 @@ export class SimulatedDirectory {
 
   /** Frees space for all replicas, none of which may be writing. @returns whether they can resume */
   makeRoom(): boolean {
+    const copyLackBytes = this.#ledger.takeCopyLack()
+    if (copyLackBytes > 0) this.#free(estimatedLack(copyLackBytes), { isForOtherCopy: true })
     for (;;) {
       const usedBytes = this.#usedBytes
       this.onRoomSought?.()
@@ -198,12 +209,20 @@ export class SimulatedDirectory {
     const bytes = resumeBytes - this.#parts.disk.freeBytes
     if (bytes <= 0) return true
     const targetBytes = this.#usedBytes - bytes
+    this.#free({ volume: 'data', bytes }, { wantedBytes: resumeBytes })
+    this.#roomSought(targetBytes, false)
+    this.onRoomMade?.()
+    return this.#parts.disk.freeBytes >= resumeBytes
+  }
+
+  /** @param purpose tells the checkers why the files are removed */
+  #free(lack: Lack, purpose: Partial<typeof noFacts>): void {
     const replicas = this.all.map((each) => {
       const port = (each.port = each.#newPort())
       const doubt = each.trouble === 'dispute' ? 'disputed' : undefined
       const known = each.replica?.damage === undefined ? doubt : 'damaged'
       const data = stoppedDataOf({ config: port.config, disk: each.#parts.disk }, known)
-      each.#facts = { ...noFacts, wantedBytes: resumeBytes }
+      each.#facts = { ...noFacts, ...purpose }
       port.stop()
       const directory = new DataDirectory(port)
       const carryOut = directory.carryOut.bind(directory)
@@ -214,12 +233,9 @@ export class SimulatedDirectory {
       }
       return { directory, data }
     })
-    runTask(makeRoom(replicas, [{ volume: 'data', bytes }]), (error) => {
+    runTask(makeRoom(replicas, [lack]), (error) => {
       if (error !== undefined) throw error
     })
-    this.#roomSought(targetBytes, false)
-    this.onRoomMade?.()
-    return this.#parts.disk.freeBytes >= resumeBytes
   }
 
   get #usedBytes(): number {
@@ -279,7 +295,7 @@ export class SimulatedDirectory {
     const { world, host, disk } = this.#parts
     const { port, replica } = this
     const { isStopped, verifiedZxid } = port
-    const isLastRound = isStopped && this.#facts.wantedBytes === 0
+    const isLastRound = isStopped && this.#facts.wantedBytes === 0 && !this.#facts.isForOtherCopy
     if (!isPlanned) host.note(isMoved ? 'keeps % for an undo' : 'removes %', file.path)
     world.observe({
       type: 'fileRemoved',

@@ -42,6 +42,8 @@ export interface FileRemoved extends Survey {
   readonly isChanging: boolean
   /** Whether a leader's data is replacing the files, or has just failed to fit. */
   readonly isCopying: boolean
+  /** Whether a leader's data for one of the server's groups has just failed to fit, and that group could not free enough. */
+  readonly isForOtherCopy?: boolean
   /** At the start of the process: the zxids of the tree, and of the last file for an undo. */
   readonly recoveredZxid: Zxid
   readonly undoZxid: Zxid

@@ -57,6 +57,9 @@ const cases: readonly (readonly [string, string, Partial<FileRemoved>, RegExp?])
   ["a stopped member's own file for an undo", 'undo-1/snapshot.1', { ...full, isStopped: true }, /without need/],
   ["a stopped member's file of a replaced history", 'undo-1/snapshot.a', { ...full, isStopped: true, undoZxid: 10 }],
   ["a stopped member's file of a history that a leader replaces", 'undo-1/snapshot.1', { ...full, isStopped: true, isCopying: true }],
+  ["a retained snapshot beside another group whose leader's data does not fit", three, { isStopped: true, isForOtherCopy: true }],
+  ["a damaged group's snapshot beside such a group", three, { isStopped: true, isForOtherCopy: true, isDamaged: true }, /damaged/],
+  ['the second snapshot beside such a group', 'snapshot.1 snapshot.2', { isStopped: true, isForOtherCopy: true }, /doubtful/],
 ]
 
 for (const [what, names, facts, problem] of cases)

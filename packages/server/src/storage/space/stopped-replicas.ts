@@ -5,6 +5,7 @@ import type { LogCode } from '@quorate/consensus'
 import { replyOf } from '@quorate/log/internal'
 import {
   DataDirectory,
+  estimatedLack,
   type Lack,
   makeRoom,
   reportDelayMsMax,
@@ -93,6 +94,11 @@ export class RoomMaker {
 
 function sumOf(lacks: readonly Lack[]): number {
   return lacks.reduce((sum, { bytes }) => sum + bytes, 0)
+}
+
+/** Frees up to this much in all groups, for a group whose own files could not make room for its leader's data. It never rejects. */
+export async function makeRoomForCopy(server: StoppedServer, bytes: number): Promise<void> {
+  if (bytes > 0) await makeRoomFor(server, [estimatedLack(bytes)]).catch(() => false)
 }
 
 /** Resolves with whether enough has been freed. */
