@@ -9,6 +9,7 @@ import {
   type SessionId,
 } from '@quorate/protocol'
 import { replicaDefaults } from '@quorate/replica'
+import { type AccessPolicy, noPolicy } from '@quorate/replica/internal'
 import type { GatewayOptions, GatewayParts } from '../../src/gateway/gateway-parts.ts'
 import { Gateway } from '../../src/gateway/gateway.ts'
 import type {
@@ -61,6 +62,7 @@ export class GatewayBed extends VirtualEnvironment {
   readonly placement: FakePlacement = new FakePlacement()
   readonly gateway: Gateway
   storedLimits: Uint8Array | undefined
+  accessPolicy: AccessPolicy = noPolicy
   hasExpired = false
   readonly #deferred: (() => void)[] = []
 
@@ -69,6 +71,7 @@ export class GatewayBed extends VirtualEnvironment {
     this.gateway = new Gateway({
       admin,
       storedLimits: () => this.storedLimits,
+      accessPolicy: () => this.accessPolicy,
       hasExpired: () => this.hasExpired,
       groups: this.groups,
       placement: this.placement,

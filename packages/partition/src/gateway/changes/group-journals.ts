@@ -5,7 +5,12 @@
  *    latest ACLs. If one of them no longer knows, the page counts as expired. If one was recovered while it had the unit, it is foreign.
  */
 import { type Acl, ChangeStatus } from '@quorate/protocol'
-import { type LatestNode, forgottenBoundsOf, pastBoundsOf } from '@quorate/replica/internal'
+import {
+  type LatestNode,
+  forgottenBoundsOf,
+  type PastBounds,
+  pastBoundsOf,
+} from '@quorate/replica/internal'
 import type {
   ArrivalMarker,
   ChangeQueries,
@@ -59,7 +64,7 @@ export class GroupJournals {
     return { ...outcome.value, payload: outcome.payload ?? noPayload }
   }
 
-  /** Asks for a page until it takes account of all ACLs that have changed in other groups. */
+  /** Asks for a page until it takes account of the reader's present grants, and of all ACLs that have changed in other groups. */
   *read<Name extends 'readChanges' | 'readHistory' | 'readSubtreeHistory'>(
     group: GroupId,
     name: Name,
@@ -70,15 +75,20 @@ export class GroupJournals {
     const latestByPath: Record<string, LatestNode> = {}
     const traced = new Set<string>()
     const knownCount = (): number => Object.keys(acls).length + Object.keys(latestByPath).length
+    const { from } = args as Partial<ChangeQueries['readChanges']['args']>
+    const currentBounds = (): PastBounds => ({
+      ...pastBoundsOf(shared.accessPolicy?.(), identities, args.path, group),
+      forgotten: forgottenBoundsOf(shared.forgotten?.(), args.path, group, from?.zxid),
+    })
     for (;;) {
-      const { from } = args as Partial<ChangeQueries['readChanges']['args']>
-      const bounds = {
-        ...pastBoundsOf(shared.accessPolicy?.(), identities, args.path, group),
-        forgotten: forgottenBoundsOf(shared.forgotten?.(), args.path, group, from?.zxid),
-      }
+      const policy = shared.accessPolicy?.()
+      const bounds = currentBounds()
       const all = { ...args, identities, acls, latestByPath, bounds } as ChangeQueries[Name]['args']
       const result = yield* this.ask(group, name, all)
       if (typeof result === 'number') return result
+      // The page may have changes that were made after the reader lost its grant. Most edits of the rules concern other readers.
+      const isEdited = shared.accessPolicy?.() !== policy
+      if (isEdited && JSON.stringify(currentBounds()) !== JSON.stringify(bounds)) continue
       const countBefore = knownCount()
       const open = result.departed.filter(({ nodes }) =>
         nodes.some((it) => !traced.has(nodeKey(it))),

@@ -1,0 +1,63 @@
+/** The rules change while a group builds a page of the history. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  Capability,
+  ChangeStatus,
+  emptySubtreePage,
+  encode,
+  OpCode,
+  subtreeHistoryRequest,
+  subtreePage,
+  utf8Encode,
+} from '@quorate/protocol'
+import {
+  type AccessPolicy,
+  accessPolicyOf,
+  type AccessRules,
+  formatAccess,
+  isBeforeGrant,
+  noRules,
+  type PastBounds,
+  withStarts,
+} from '@quorate/replica/internal'
+import { GatewayBed } from '../gateway-bed.ts'
+
+const laterChange = { zxid: 100, timeMs: 100 }
+
+/** The rules after an edit at the zxid, which leaves everyone a grant for each of the paths. */
+function granting(before: AccessRules, paths: readonly string[], zxid: number): AccessPolicy {
+  const grants = paths.map((path) => ({ subject: 'everyone', path, allow: 'read' as const }))
+  const cut = { zxids: { 0: zxid, 1: zxid }, timeMs: zxid }
+  const rules = withStarts(before, { ...before, mode: 'enforce', grants }, cut)
+  return accessPolicyOf(utf8Encode(formatAccess(rules)), zxid).policy
+}
+
+/** Reads the history of `/t/a`, while the grant for it is replaced by grants for the paths. */
+function readDuringEdit(paths: readonly string[]) {
+  const bed = new GatewayBed()
+  bed.accessPolicy = granting(noRules, ['/t/a'], 2)
+  const client = bed.connect({ capabilities: Capability.subtreeHistory })
+  const payload = encode(subtreePage, emptySubtreePage(ChangeStatus.ok))
+  const outcome = { ok: true, value: { departed: [], groups: [] }, payload } as const
+  bed.groups.outcomes.readSubtreeHistory = [outcome, outcome]
+  bed.withhold(1)
+  const request = { path: '/t/a', group: 1, before: null, sinceMs: 0 }
+  client.send(OpCode.getSubtreeHistory, encode(subtreeHistoryRequest, request))
+  bed.accessPolicy = granting(bed.accessPolicy.rules, paths, 3)
+  bed.release(1)
+  assert.deepEqual(client.take(), ['Ok'])
+  const { bounds } = bed.groups.lastArgs.get('readSubtreeHistory 1') as { bounds: PastBounds }
+  return {
+    callCount: bed.groups.calls.length,
+    hidesLaterChange: isBeforeGrant(bounds, laterChange, '/t/a'),
+  }
+}
+
+test('a page is built again if its reader has lost the grant meanwhile', () => {
+  assert.deepEqual(readDuringEdit([]), { callCount: 2, hidesLaterChange: true })
+})
+
+test("an edit that does not change the reader's access costs no further call", () => {
+  assert.deepEqual(readDuringEdit(['/t/a', '/t/b']), { callCount: 1, hidesLaterChange: false })
+})
