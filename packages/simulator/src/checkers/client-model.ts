@@ -159,6 +159,10 @@ export class ClientModel {
     if (this.#awaitsLogin && !this.#isOver) this.#established(atUs)
   }
 
+  heartbeatReceived(atUs: number): void {
+    if (this.#isConnected) this.#heardAtUs = atUs
+  }
+
   #established(atUs: number): void {
     this.#awaitsLogin = false
     this.#isConnected = true

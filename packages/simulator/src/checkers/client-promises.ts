@@ -37,6 +37,7 @@ export class ClientPromises implements Checker {
     'invoked',
     'replied',
     'notified',
+    'heartbeatReceived',
     'ended',
   ]
   readonly #clients = new Map<string, ClientModel>()
@@ -112,4 +113,5 @@ function observeWire(
   else if (observation.type === 'disconnected') client.disconnected(atUs)
   else if (observation.type === 'replied') client.replied(observation, atUs)
   else if (observation.type === 'notified') client.notified(observation, atUs)
+  else if (observation.type === 'heartbeatReceived') client.heartbeatReceived(atUs)
 }

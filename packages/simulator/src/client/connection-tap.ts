@@ -151,7 +151,10 @@ export class ConnectionTap {
     const body = frame.subarray(replyHeaderLength)
     if (header.xid === Xid.notification) {
       const { type, path } = decode(watcherEvent, body)
-      if (type === EventType.none) return undefined
+      if (type === EventType.none) {
+        observe({ type: 'heartbeatReceived', client })
+        return undefined
+      }
       host.note('receives event % % at %', type, path, header.zxid)
       const event = type as EventType
       observe({ type: 'notified', client, session, connection, event, path, zxid: header.zxid })

@@ -28,6 +28,12 @@ export interface LoggedIn {
   readonly client: string
 }
 
+/** A real client has received the event without a type that a server sends while it delays a request. */
+export interface HeartbeatReceived {
+  readonly type: 'heartbeatReceived'
+  readonly client: string
+}
+
 /** The autopilot agent in a server's process has connected or disconnected. Its messages do not cross the network. */
 export interface AgentLinked {
   readonly type: 'agentLinked'
@@ -105,6 +111,7 @@ export type ConnectionObservation =
   | Attached
   | AgentLinked
   | LoggedIn
+  | HeartbeatReceived
   | Resumed
   | Released
   | ServerSent
