@@ -83,6 +83,7 @@ export class BackedUpEnsemble implements Addition, StoreListener {
       world,
       store,
       hosts,
+      isPartitioned: this.#isPartitioned,
       trueOffsetMs: plan.offsetMs,
       requestBackup,
     })
@@ -142,6 +143,10 @@ export class BackedUpEnsemble implements Addition, StoreListener {
     this.#runner.scheduler.note('store', 'loses power')
     this.#runner.world.reported('BACKUPS power failures of the store')
     this.#soon(() => this.#inspect())
+  }
+
+  get #isPartitioned(): boolean {
+    return this.#fleet.rootCheckers !== undefined
   }
 
   get #startMs(): number {
@@ -205,7 +210,7 @@ export class BackedUpEnsemble implements Addition, StoreListener {
 
   #createWriters(): readonly SimulatedClient[] {
     const { world, network, scheduler } = this.#runner
-    const isPartitioned = this.#fleet.rootCheckers !== undefined
+    const isPartitioned = this.#isPartitioned
     const areas = isPartitioned ? [...lastingUnits, '/shared'] : ['']
     const workload = new Marks(world.random.fork('marks'), this.#plan.number, areas)
     const pace = { depthMax: 1, burstChance: 0.3, thinkMostMs: isPartitioned ? 80 : 200 }

@@ -8,6 +8,7 @@ import { type BackupStore, calmStore, type StoreConditions } from './backup-stor
 export interface TroubleParts {
   readonly world: World
   readonly store: BackupStore
+  readonly isPartitioned: boolean
   readonly hosts: readonly Host[]
   /** The `wallOffsetMs` of a host whose clock is right. */
   readonly trueOffsetMs: number
@@ -37,7 +38,8 @@ export class BackupTroubles {
       [0.7, () => this.#change('refuseChance', random.pick([0.05, 0.3, 1]))],
       [0.9, () => this.#loseWrites()],
       [0.7, parts.requestBackup],
-      [0.3, () => this.#stall()],
+      // A slow round spreads the copies of the groups' logs over time.
+      [parts.isPartitioned ? 0.8 : 0.3, () => this.#stall()],
       [0.3, () => this.#stepClocks()],
       [0.25, () => this.#loseLogFile()],
     ]
@@ -62,7 +64,9 @@ export class BackupTroubles {
 
   stop(): void {
     this.#next?.cancel()
-    Object.assign(this.#parts.store.conditions, calmStore)
+    // A stall that has not begun yet meets a round that no other fault interrupts.
+    const { conditions } = this.#parts.store
+    Object.assign(conditions, calmStore, { stallUs: conditions.stallUs })
   }
 
   #change(name: keyof StoreConditions, value: number): void {
