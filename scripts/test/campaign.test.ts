@@ -50,6 +50,6 @@ test('a campaign keeps a failure with its commit, and continues after an interru
   const second = await continueCampaign(directory, 'bbb', 8)
   assert.deepEqual(second.ran, [6, 7, 8])
   const summary = new CampaignRecord(directory).summary()
-  assert.match(summary[0], /^FAILED process at aaa: quorate simulate --seed 3 /)
+  assert.match(summary[0]!, /^FAILED process at aaa: quorate simulate --seed 3 /)
   assert.equal(summary.at(-1), '3 passed in a row at bbb')
 })

@@ -6,6 +6,8 @@ export interface Addition {
   readonly clients: readonly ClientProcess[]
   /** Whether the run ends with its fault phase. */
   readonly endsAfterFaults: boolean
+  /** The time that it has for its target, once the clients have been served after the faults. */
+  readonly boundMs: number
   faultsBegin(): void
   faultsEnded(): void
   /** What has yet to happen after the faults. */

@@ -301,9 +301,9 @@ class Simulation extends Runner {
 
   *#awaitTarget(addition: Addition): Steps {
     for (const client of this.#resting) client.isResting = true
-    yield* this.#runFor(settleBoundMs, () => addition.unmetTarget() === undefined)
+    yield* this.#runFor(addition.boundMs, () => addition.unmetTarget() === undefined)
     const unmet = addition.unmetTarget()
-    if (unmet !== undefined) this.violate('liveness', `${unmet} within ${settleBoundMs} ms`)
+    if (unmet !== undefined) this.violate('liveness', `${unmet} within ${addition.boundMs} ms`)
   }
 
   /** Waits until the servers converge. Also runs before the final restart, which would mask a server that its peers have lost track of. */

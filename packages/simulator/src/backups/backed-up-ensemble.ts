@@ -1,6 +1,7 @@
 /** Scheduled backups on the servers of one simulation, with their faults, the clients that write marks, and the trial restores. */
 import type { BackupSettings } from '@quorate/backup'
 import type { StoredBackup } from '@quorate/log/internal'
+import { imageLeaseMs } from '@quorate/partition/internal'
 import type { Checker } from '../checkers/checker.ts'
 import { SimulatedClient } from '../client/simulated-client.ts'
 import { epochWallMs, Host } from '../host.ts'
@@ -38,6 +39,7 @@ export interface EnsemblePlan {
 }
 
 const intervalsMs = [1_000, 1_000, 2_000, 3_000, 6_000]
+const catchUpMsMax = 30_000
 const questionMsMax = 3_000
 const inspectionPauseUsMax = 1_200 * usPerMs
 /** A manifest that is written after such a pause is restored at once. */
@@ -49,6 +51,7 @@ const finalTrialCount = 4
 export class BackedUpEnsemble implements Addition, StoreListener {
   readonly clients: readonly SimulatedClient[]
   readonly endsAfterFaults: boolean
+  readonly boundMs: number
   /** The last successful restore after the end of the ensemble. */
   restoration: Restoration | undefined
   readonly #runner: Runner
@@ -74,6 +77,8 @@ export class BackedUpEnsemble implements Addition, StoreListener {
     this.#site = site
     this.#plan = plan
     this.#random = random
+    // A member that has died during a backup leaves an image open on other servers, which blocks the next one until its lease ends.
+    this.boundMs = catchUpMsMax + (this.#isPartitioned ? imageLeaseMs : 0)
     const intervalMs = random.pick(intervalsMs)
     this.#settings = { directory: store.directory, intervalMs, retainCount: random.between(1, 3) }
     this.#inspector = new BackupInspector({ world, store, ensembleByHistory })
