@@ -7,6 +7,7 @@ import type { RestoreFiles } from './restore-ports.ts'
 
 export interface ArchivedTxn {
   readonly zxid: Zxid
+  /** The first entry of a Raft or Paxos leader has no date, and gets that of the transaction before it. */
   readonly timeMs: number
   /** If it is a checkpoint of the root group: how far the data groups had committed just before it. */
   readonly checkpoint: GroupZxids | undefined
@@ -26,6 +27,7 @@ export function* archivedTxns(
   const after = manifest.starts[group] ?? 0
   const end = manifest.ends[group] ?? 0
   let log: TxnLogReader | undefined
+  let timeMs = 0
   try {
     log = new TxnLogReader({ disk, platform, directory, after, mayOverlap: true })
     while (log.next() && log.zxid <= end) {
@@ -33,7 +35,8 @@ export function* archivedTxns(
       const { time, type } = txnHeader.decode(reader)
       const isControl = group === 0 && type === OpCode.partition
       const checkpoint = isControl ? checkpointZxidsIn(reader) : undefined
-      yield { zxid: log.zxid, timeMs: time, checkpoint }
+      timeMs = time || timeMs
+      yield { zxid: log.zxid, timeMs, checkpoint }
     }
   } catch (error) {
     if (!(error instanceof LogError)) throw error

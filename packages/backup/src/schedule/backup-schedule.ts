@@ -9,6 +9,7 @@
 import type { LogCode } from '@quorate/consensus'
 import type { StoredBackup } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
+import { formatTime } from '@quorate/protocol/internal'
 import { type DirectoryCalls, DirectoryError } from '../directory/directory-calls.ts'
 import { type BackupEnvironment, sleep } from '../environment.ts'
 import { BackupLineage } from './backup-lineage.ts'
@@ -406,7 +407,7 @@ export class BackupSchedule implements ScheduledBackups {
     this.#warnEnded(
       reason === 'lost'
         ? `Files of the backup ${path} have been deleted or damaged. Check for a clean-up job or a lifecycle rule. A new backup follows.`
-        : `The logs in ${path} end at ${new Date(manifest.untilMs).toISOString()}, because this server no longer has the transactions that follow. A new backup follows.`,
+        : `The logs in ${path} end at ${formatTime(manifest.untilMs)}, because this server no longer has the transactions that follow. A new backup follows.`,
     )
     this.#endedEarlyCount++
   }

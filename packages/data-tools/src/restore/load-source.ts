@@ -101,10 +101,13 @@ export function highestZxidFor(
   { backup, logs, epoch }: RestoreRequest,
   { fetch, warn }: SourcePorts,
 ): Promise<Zxid> {
-  // A file can be readable although its real path is not, such as a deleted one behind `/dev/stdin`.
-  const targetOf = (path: string): string => ifReadable(() => realpathSync.native(path)) ?? path
   const named = { backup: resolve(backup), logs: logs.map((it) => resolve(it)), epoch }
   return highestZxidAround(source, named, { files: backupPorts, fetch, warn, targetOf })
+}
+
+/** A file can be readable although its real path is not, such as a deleted one behind `/dev/stdin`. */
+function targetOf(path: string): string {
+  return ifReadable(() => realpathSync.native(path)) ?? path
 }
 
 export function loadBackup(path: string, scratch: ScratchTree | undefined): Promise<BackupState> {

@@ -68,7 +68,8 @@ export function* replayLogsInSteps(state: BackupState, options: ReplayOptions): 
       if (reader.zxid > toZxid || timeMs > toTimeMs) break
       if (txnType(reader.bytes, reader.start) === OpCode.partition) throw partitionedLogs(options)
       tree.apply(reader.bytes, reader.start, reader.end)
-      lastTimeMs = timeMs
+      // The first entry of a Raft or Paxos leader has no date.
+      lastTimeMs = timeMs || lastTimeMs
       if (++count % txnsPerStep === 0 || tree.storage?.isFlushDue === true) yield
     }
     const last = `0x${formatZxid(tree.lastZxid)}`

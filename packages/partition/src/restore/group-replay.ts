@@ -115,7 +115,7 @@ export class GroupReplay {
         )
       if (!isComparable || found !== undefined) this.#difference = found
       this.count++
-      this.lastTimeMs = header.time
+      this.lastTimeMs = header.time || this.lastTimeMs
     }
     this.#zxid = zxid
   }

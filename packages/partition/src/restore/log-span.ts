@@ -117,7 +117,9 @@ export class LogSpan {
   /** @throws JuteError */
   add(bytes: Uint8Array, start: number, end: number): void {
     const reader = this.#reader.reset(bytes, start, end)
-    const { zxid, time, type } = txnHeader.decode(reader)
+    const { zxid, time: date, type } = txnHeader.decode(reader)
+    // The first entry of a Raft or Paxos leader has no date, which must not look like a clock that went back.
+    const time = date || this.lastTimeMs
     const txn = type === OpCode.partition ? partitionTxn.decode(reader) : undefined
     if (zxid > this.#bounds.max || (zxid > this.#bounds.min && time > this.#toTimeMs)) {
       const run = this.#lateRuns.at(-1)

@@ -292,6 +292,8 @@ export class PointInTime {
     if (span.lateRunFrom(start) !== undefined || span.lastTimeMs === this.#toTimeMs) return
     if (this.#isComplete(rootGroup, span)) return
     this.#checkNothingFollows(rootGroup, span)
+    if (this.#options.completeZxids !== undefined)
+      throw endsEarly(rootGroup, span, 'they end there, but the group has committed more')
     if (this.#toTimeMs < Infinity)
       throw new BackupError(
         'BACKUP_POINT_UNREACHABLE',

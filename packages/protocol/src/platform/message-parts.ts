@@ -1,4 +1,4 @@
-/** How messages for the operator show counts and times. */
+/** How messages for the operator show counts and times. This file uses `Date` only to format, and reads no clock. */
 
 /** Such as "1 node" or "2 nodes". */
 export function counted(count: number, noun: string): string {

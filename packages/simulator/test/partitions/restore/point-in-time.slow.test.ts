@@ -34,6 +34,31 @@ for (const [i, consensus] of consensusNames.entries())
     await recording.check({ backup, isStored: true })
   })
 
+test('a later change of a Raft leader does not look like a clock that went back', async () => {
+  const recording = await record({ consensus: 'raft' }, async ({ bed }, client) => {
+    await client.insist(create(`${a}/early`))
+    await bed.sleep(700)
+    await client.insist(create(`${a}/late`))
+    for (const server of bed.servers) server.end(false)
+    await client.insist(create(`${a}/last`))
+  })
+  const [{ path: backup, timeMs }] = recording.backups
+  const { groups } = await recording.check({ backup, toTimeMs: recording.times(timeMs + 1)[0] })
+  assert.deepEqual(
+    groups.filter(({ hasClockGoneBack }) => hasClockGoneBack),
+    [],
+  )
+})
+
+test('an archive whose root log ends before the recorded end has a gap', async () => {
+  const recording = await record({}, async () => {})
+  const [{ path: backup, timeMs }] = recording.backups
+  const request = { backup, toTimeMs: timeMs + 60_000 }
+  await assert.rejects(recording.restore(request), { code: 'BACKUP_POINT_UNREACHABLE' })
+  const completeZxids = { 0: Number.MAX_SAFE_INTEGER }
+  await assert.rejects(recording.restore({ ...request, completeZxids }), { code: 'BACKUP_LOG_GAP' })
+})
+
 for (const offsetsMs of [
   [0, 40, -40],
   [0, -40, 40],

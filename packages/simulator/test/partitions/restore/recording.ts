@@ -31,6 +31,7 @@ export interface Request {
   /** Default: all servers. */
   readonly directories?: readonly string[]
   readonly toTimeMs?: number
+  readonly completeZxids?: Readonly<Record<number, number>>
   readonly isStored?: boolean
 }
 
@@ -86,8 +87,9 @@ export class Recording {
 
   async restore(request: Request): Promise<Restored> {
     const { disk } = this
-    const { directories = ['/logs'], toTimeMs } = request
-    const point = new PointInTime({ disk, platform, directories, toTimeMs, formatTime: String })
+    const { directories = ['/logs'], toTimeMs, completeZxids } = request
+    const limits = { toTimeMs, completeZxids }
+    const point = new PointInTime({ disk, platform, directories, ...limits, formatTime: String })
     const scratch = request.isStored
       ? new ScratchTree(new MemoryStoreDirectory().create(), 1_024, platform)
       : undefined
