@@ -38,6 +38,8 @@ export interface Drill {
 const tunnelBytesMax = 1_400
 /** How long a stopping server without clients waits for its successor. */
 const handoverMsMax = 400
+/** How long a lagging link stays narrow after its write should have passed. */
+const overdueMs = 2_000
 const syncLimitMs = engineDefaults.syncLimit * engineDefaults.tickTimeMs
 
 /** Separates all servers, or one from the others, for up to three minutes. */
@@ -217,8 +219,11 @@ async function laggingLink({ bed, clients, random, servers }: Stage): Promise<vo
   bed.scheduler.note('drill', 'begins %', what)
   link.bytesPerMs = random.between(5, 10)
   const write = clients.nextWrite(random.pick(bed.paths), lagMs * link.bytesPerMs)
-  await Promise.all([writer.ask(write), bed.sleep(lagMs)])
+  const answered = writer.ask(write)
+  // A gateway keeps resending a write that outlasts its link's `syncLimit`, so the lag must not depend on the reply.
+  await Promise.race([Promise.all([answered, bed.sleep(lagMs)]), bed.sleep(lagMs + overdueMs)])
   link.bytesPerMs = Infinity
+  await answered
   await bed.sleep(link.backlogUs(bed.scheduler.nowUs) / usPerMs)
   for (const { process } of [writer, ...holders]) process.kill(false)
   await clients.expectService(servers, what)

@@ -217,7 +217,9 @@ export class TotalOrder implements Checker {
     server.logged = entry
     server.cutFrom = undefined
     server.durableZxid = Math.min(server.durableZxid, zxid)
-    return before === undefined ? undefined : this.#cutProblem(server, entry, before, false)
+    // A server that finds that it cannot truncate loads its unchanged history again, and asks for a snapshot.
+    if (before === undefined || before === entry) return undefined
+    return this.#cutProblem(server, entry, before, false)
   }
 
   /** @param mayBeHalfDone the server crashed during the truncation, and may have removed only the later files */
