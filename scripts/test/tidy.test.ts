@@ -113,7 +113,7 @@ test('every error number of the protocol is in the reference', () => {
 // The compiler checks the other direction: it rejects a code that is not in the table.
 test('every code in the log code table is emitted somewhere', () => {
   const serverSource =
-    /^packages\/(protocol|log|consensus|replica|cluster|partition|config|security|server|admin|cli)\//
+    /^packages\/(protocol|log|consensus|replica|cluster|partition|backup|config|security|server|admin|cli)\//
   // Comments, comparisons and members of union types name a code without emitting it.
   const mentions = /^\s*(?:\/\/|\/?\*).*|(?:[=!]==|\bcase|(?<!\|)\|)\s*'\w+'|'\w+'\s*\|(?!\|)/gm
   const emitted = new Set(

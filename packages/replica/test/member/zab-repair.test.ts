@@ -12,7 +12,8 @@ test('a Zab repair ends only when the member has the proposals in flight, which 
   write(leader, '/committed', 1)
   const client = leader.connectedClient()
   world.run(300)
-  world.block(other, leader)
+  // It still answers pings, which the leader needs before it repairs a damaged voter.
+  other.disk.stall(600_000_000)
   const heal = world.block(damaged, leader)
   assert.throws(() => create(client, '/in-flight'), /did not come/)
   const history = () => damaged.member['terms'].deployment.history as MemberHistory

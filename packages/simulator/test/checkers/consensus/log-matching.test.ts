@@ -34,6 +34,10 @@ test('a log is truncated at the conflict, not at the commit point', () => {
   assert.match(check(diverged('TRUNC'), cut(0)), /matches its leader's history up to 1:2/)
 })
 
+test('a server may find that it cannot truncate, and keep its log as it is', () => {
+  assert.equal(check(diverged('TRUNC'), cut(zxidOf(1, 3))), '')
+})
+
 test('a snapshot erases nothing that the leader has in its log', () => {
   assert.equal(check(diverged('SNAP'), loads(2, zxidOf(1, 2), 'replaced')), '')
   assert.match(
