@@ -11,8 +11,11 @@ const timersMs = 4_000
  * writing, each of which may first wait for an fsync in flight.
  */
 const syncCount = 17
-/** The first write to a data group takes five steps: the session, the two transactions of its attachment, a barrier and the write. */
-const dataGroupSyncCount = 4
+/**
+ * The first write to a data group takes six steps: the barrier that opens a follower's channel to the root group, the session, the two
+ * transactions of its attachment, another barrier and the write.
+ */
+const dataGroupSyncCount = 6
 const roundTripCount = 40
 
 /**
