@@ -34,10 +34,16 @@ for (const [consensus, storage] of [
     await assertReached([separateLogs, ...choices], seeds, request)
   })
 
-test('partitioned seeds have a separate dataLogDir, choose a leader and forget values', async () => {
+test('partitioned seeds have a separate dataLogDir, and forget values', async () => {
   const seeds = [9, 12, 11, 2, 1, 3, 4, 5, 6, 7, 8, 10, 23, 31, 32, 37]
-  const reports = [separateLogs, ...choices, 'GRANTS forgets', 'PAST owner node items']
+  const reports = [separateLogs, 'GRANTS forgets', 'PAST owner node items']
   await assertReached(reports, seeds, { partitions: true })
+})
+
+test('partitioned seeds choose a leader, which other faults rarely leave time for', async () => {
+  const seeds = [9, 12, 11, 2, 1, 3, 4, 5, 6, 7, 8, 10, 23, 31, 32, 37]
+  const options = { faultNames: ['network.election-storm'], durationMs: 6_000, backups: false }
+  await assertReached(choices, seeds, { partitions: true, ...options })
 })
 
 test('a standalone server recovers from a separate dataLogDir', async () => {

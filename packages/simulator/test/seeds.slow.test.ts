@@ -62,7 +62,12 @@ test('the faults that those seeds can miss find nothing wrong either', async () 
   for (const name of names) assert.ok(faultHits.get(name)! > 0, name)
 })
 
-for (const name of ['disk.sync-error', 'network.rejoin', 'process.crash-in-recovery'] as const)
+for (const name of [
+  'disk.sync-error',
+  'network.forsake-leader',
+  'network.rejoin',
+  'process.crash-in-recovery',
+] as const)
   test(`${name}, which is rare among the other faults, finds nothing wrong alone`, async () => {
     const { faultHits } = await findsNothing({
       seed: 1,

@@ -65,6 +65,8 @@ export class EnsembleServer extends Machine implements MemberListener {
   #isDamaged = false
   /** Damage can turn the file into any epoch. The checkers see it again when the server trusts its files. */
   #isEpochDoubtful = false
+  /** False after a kill, which may leave a rename that only the next recovery makes durable. */
+  #areFilesDurable = true
   /** Whether the disk was full when the process ended. The server then serves without its disk until there is free space. */
   #isDiskless = false
   /** The logs on a volume that is missing at the next start. */
@@ -210,6 +212,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.#role = undefined
     this.#driver = undefined
     this.#isDiskless = false
+    this.#areFilesDurable = losesPower
     if (losesDisk) this.#hardState.forget()
     super.end(losesPower, losesDisk)
   }
@@ -430,7 +433,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     listening: (driver: SimulatedMemberDriver) => void,
   ): void {
     const { world, network, host, disk } = this
-    this.#reportEpochOnDisk()
+    if (this.#areFilesDurable) this.#reportEpochOnDisk()
     const { knownTxns, tickTimeMs, parse, settings } = this.#operator
     const memberships = new SimulatedMemberships(disk, { initialText, parse }, (membership) => {
       if (membership.version > 0) world.faults.hit('membership.change')
