@@ -1,8 +1,10 @@
 /** Seeds with backups pass in every engine, reach each of their faults, and are deterministic. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames, reportRun, runRequest, type RunRequest } from '@quorate/simulator'
+import { consensusNames, type RunRequest } from '@quorate/simulator'
+import { useSeedProcess } from './partitions/passes.ts'
 
+const passes = useSeedProcess()
 const situations = [
   'clock steps',
   'lost log files',
@@ -17,7 +19,13 @@ const situations = [
 ]
 
 function requestOf(seed: number): RunRequest {
-  return { seed, topology: {}, consensus: consensusNames[seed % 3], backups: true }
+  return {
+    seed,
+    topology: {},
+    consensus: consensusNames[seed % 3],
+    partitions: false,
+    backups: true,
+  }
 }
 
 test('seeds with backups pass, and reach every situation', async () => {
@@ -29,8 +37,7 @@ test('seeds with backups pass, and reach every situation', async () => {
     { ...requestOf(3), topology: { isStandalone: true } },
   ]
   for (const request of requests) {
-    const result = await runRequest(request)
-    assert.equal(result.violation, undefined, reportRun(result, request))
+    const result = await passes(request)
     for (const code of result.reports.keys()) reached.add(code)
   }
   const missed = situations.filter((name) => !reached.has(`BACKUPS ${name}`))
@@ -38,6 +45,6 @@ test('seeds with backups pass, and reach every situation', async () => {
 })
 
 test('a seed with backups gives the same run twice', async () => {
-  const first = await runRequest(requestOf(4))
-  assert.equal((await runRequest(requestOf(4))).hash, first.hash)
+  const first = await passes(requestOf(4))
+  assert.equal((await passes(requestOf(4))).hash, first.hash)
 })

@@ -5,7 +5,7 @@
  * 1. A file gets its name only when it is durable, and a manifest names only files that are durable and verified.
  * 2. A log file is never changed or replaced. Of two members that continue the same log, one fails and reads the log's end again.
  * 3. Only the backups of the given history are removed, and none whose manifest cannot be read.
- * 4. A manifest without its snapshot does not count towards the backups that are kept.
+ * 4. A backup that has lost its snapshot or a log file does not count towards the backups that are kept.
  */
 import {
   checkBackupConsistent,
@@ -175,7 +175,7 @@ export class BackupDirectory {
   async prune(history: string, retainCount: number, keptPaths: readonly string[]): Promise<void> {
     const old = [...(await this.#backupsOf(history))]
     for (let count = 0; count < retainCount && old.length > 0;)
-      if (await this.#medium.hasSnapshot(old.pop()!)) count++
+      if (await this.isWhole(old.pop()!)) count++
     for (const { path } of old) if (!keptPaths.includes(path)) await this.remove(path)
     await this.#removeAbandoned(history)
   }

@@ -5,7 +5,13 @@ import { describeRanges, timeRangesOf } from '@quorate/data-tools'
 import { toolDisk } from '@quorate/data-tools/files'
 import { formatTime } from '@quorate/data-tools/reporting'
 import { printableJson, snapshotName } from '@quorate/log'
-import { findBackups, type StoredBackup } from '@quorate/log/internal'
+import {
+  archivedLogDirectory,
+  findBackups,
+  lacksLogFiles,
+  namesIn,
+  type StoredBackup,
+} from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
 import { alignedLines } from '../status/columns.ts'
 import type { Messages } from '../terminal/messages.ts'
@@ -29,6 +35,11 @@ export function listBackups(
     )
     for (const problem of found.problems) warn(problem)
     for (const { path } of broken) warn(`Cannot use ${path}: its snapshot is missing.`)
+    // The copy of a bucket has no logs.
+    for (const { path } of whole.filter(
+      (it) => mirror.withUrls(it.path) === it.path && hasLostLogs(it),
+    ))
+      warn(`${path} has lost a log file, so it cannot restore all the times that it shows.`)
     if (whole.length === 0)
       warn(`${directory} holds no complete scheduled backup. Name the whole quorate.backup.dir.`)
     const groups = Map.groupBy(whole, ({ path }) => mirror.withUrls(dirname(path)))
@@ -52,6 +63,14 @@ export function listBackups(
       }
     return whole.length > 0 ? 0 : 1
   })
+}
+
+function hasLostLogs({ path, manifest }: StoredBackup): boolean {
+  return Object.keys(manifest.logFiles ?? {})
+    .map(Number)
+    .some((group) =>
+      lacksLogFiles(manifest, group, namesIn(toolDisk, archivedLogDirectory(path, group))),
+    )
 }
 
 type Row = Record<'name' | 'from' | 'zxid', string> & { to: string | null; bytes: number }

@@ -9,6 +9,7 @@ import type { BackupManifest } from '@quorate/log/internal'
 import { epochOf, makeZxid, utf8Decode, utf8Encode } from '@quorate/protocol'
 import { Bucket } from '@quorate/server/internal-tools'
 import { loadBackup } from '../../../data-tools/src/restore/load-source.ts'
+import { run as backup } from '../../src/backup/backup-command.ts'
 import { run } from '../../src/restore/restore-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { fixturePath, runTool } from '../tool-run.ts'
@@ -98,7 +99,7 @@ test('a missing or damaged log is refused with the range that is left', async ()
   }
 })
 
-test('a restore warns of a missing log file that only the manifest shows', async () => {
+test('a restore and a listing warn of a missing log file that only the manifest shows', async () => {
   const { directory, newest } = copy()
   const noticesWith = async (count: number): Promise<string> => {
     const manifest = { ...backupsIn(newest)[0].manifest, logFiles: { 0: { count, zxid: 7 } } }
@@ -107,7 +108,9 @@ test('a restore warns of a missing log file that only the manifest shows', async
   }
   const { length } = fs.readdirSync(join(newest, 'version-2'))
   assert.doesNotMatch(await noticesWith(length), /is missing/)
+  assert.deepEqual((await runTool(backup, ['--list', directory])).notices, [])
   assert.match(await noticesWith(length + 1), /A log file of .* is missing/)
+  assert.match((await runTool(backup, ['--list', directory])).notices.join(), /has lost a log file/)
 })
 
 test('the lone manifest of a failed backup is passed over, but not one that has offered a time', async () => {

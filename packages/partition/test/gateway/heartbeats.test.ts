@@ -13,8 +13,6 @@ import { refused } from '../../src/channel/call-codec.ts'
 import type { FakeClient } from './fake-client.ts'
 import { GatewayBed, timeoutMs } from './gateway-bed.ts'
 
-const threeHeartbeats = [Xid.ping, Xid.ping, Xid.ping]
-
 const waits: Record<string, (bed: GatewayBed, client: FakeClient) => void> = {
   'a count of descendants waits for a group'(bed, client) {
     bed.withhold(0)
@@ -44,9 +42,12 @@ for (const [wait, begin] of Object.entries(waits))
     const client = bed.connect()
     begin(bed, client)
     bed.pass(timeoutMs / 6 + 100)
-    client.take()
-    bed.pass(timeoutMs / 2)
-    assert.deepEqual(client.takeXids(), threeHeartbeats)
+    assert.equal(client.takeXids().at(-1), Xid.ping)
+    // kazoo 2.8 pings only after a third of the timeout without input.
+    bed.pass(timeoutMs / 3)
+    assert.deepEqual(client.takeXids(), [])
+    bed.pass(timeoutMs / 12)
+    assert.deepEqual(client.takeXids(), [Xid.ping])
   })
 
 test('a client gets heartbeats while its recursive delete waits for a move, and none afterwards', () => {
@@ -57,7 +58,7 @@ test('a client gets heartbeats while its recursive delete waits for a move, and 
   const step = { path: '/t/a/x', version: -1, limit: 1 }
   client.send(OpCode.deleteSubtree, encode(deleteSubtreeRequest, step))
   bed.pass(timeoutMs / 2)
-  assert.deepEqual(client.takeXids(), [Xid.notification, Xid.notification, Xid.notification])
+  assert.deepEqual(client.takeXids(), [Xid.notification])
   bed.groups.outcomes.planDelete = []
   bed.pass(timeoutMs / 3)
   assert.deepEqual(client.takeXids(), [1])

@@ -204,7 +204,7 @@ test('a client gets heartbeats while its write waits for a frozen unit, and none
   bed.lane(1).reply()
   bed.pass(timeoutMs / 3)
   const xids = client.frames.map((frame) => readInt32(frame, 0))
-  assert.deepEqual(xids, [Xid.ping, Xid.ping, Xid.ping, 1])
+  assert.deepEqual(xids, [Xid.ping, 1])
 })
 
 test('silent connections are closed, with or without a session', () => {

@@ -4,13 +4,16 @@
  *
  * 1. A heartbeat is sent only after a sixth of the session timeout without a reply, so a short wait causes none.
  * 2. No heartbeat is sent while the root group is unavailable, because the session may be expiring.
- * 3. A connection has at most one timer, however many of its requests are held.
+ * 3. Further heartbeats are more than a third of the timeout apart. kazoo 2.8 pings only after that much silence, and would lose its session.
+ * 4. A connection has at most one timer, however many of its requests are held.
  */
 import type { ClientOutput } from './client-output.ts'
 import type { ClientSession } from './client-session.ts'
 import type { Task } from './tasks.ts'
 
-const heartbeatsPerTimeout = 6
+/** As fractions of the session timeout. Together they stay below the two thirds after which a client leaves. */
+const firstPause = 1 / 6
+const laterPause = 5 / 12
 
 export class Heartbeats {
   readonly #output: ClientOutput
@@ -39,10 +42,13 @@ export class Heartbeats {
   *#send(): Task {
     const session = this.#session
     this.#isRunning = true
+    let pause = firstPause
     while (this.#isOwed) {
       this.#hasReplied = false
-      yield* session.tasks.sleep(Math.ceil(session.timeoutMs / heartbeatsPerTimeout))
-      if (!this.#hasReplied && session.isServed) this.#output.heartbeat()
+      yield* session.tasks.sleep(Math.ceil(session.timeoutMs * pause))
+      const isDue = !this.#hasReplied && session.isServed
+      if (isDue) this.#output.heartbeat()
+      pause = isDue ? laterPause : firstPause
     }
     this.#isRunning = false
   }

@@ -77,9 +77,11 @@ test('a restart continues the backup, and other data begins a new history', opti
 
 test('a backup that loses a log file from its middle is replaced', options, async (t) => {
   const directory = temporaryDirectory()
-  const server = await start(t, directory, temporaryDirectory(), 'quorate.backup.interval=40s')
+  const lines = 'quorate.backup.interval=40s\nquorate.backup.retainCount=2'
+  const server = await start(t, directory, temporaryDirectory(), lines)
   await server.log.until('BACKUP_SAVED')
-  const [{ path }] = backupsIn(directory)
+  await server.backups.takeNow()
+  const [intact, { path }] = backupsIn(directory)
   const logsOf = (): string[] =>
     fs.readdirSync(join(path, 'version-2')).filter((name) => name.startsWith('log.'))
   while (logsOf().length < 3) {
@@ -91,8 +93,11 @@ test('a backup that loses a log file from its middle is replaced', options, asyn
   const middle = logsOf().toSorted((a, b) => parseLogName(a)! - parseLogName(b)!)[1]
   fs.rmSync(join(path, 'version-2', middle))
   assert.match((await server.log.until('BACKUP_ARCHIVE_ENDED')).message, /have been deleted/)
-  await until(() => backupsIn(directory).length === 2, { timeoutMs: 60_000 })
-  const [damaged, replacement] = backupsIn(directory)
+  const savedCount = (): number =>
+    server.log.lines.filter(({ code }) => code === 'BACKUP_SAVED').length
+  await until(() => savedCount() === 3, { timeoutMs: 60_000 })
+  const [oldest, damaged, replacement] = backupsIn(directory)
+  assert.deepEqual([oldest.path, damaged.path], [intact.path, path])
   assert.equal(replacement.manifest.history, damaged.manifest.history)
 })
 
