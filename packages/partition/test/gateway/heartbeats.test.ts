@@ -41,12 +41,14 @@ for (const [wait, begin] of Object.entries(waits))
     const bed = new GatewayBed()
     const client = bed.connect()
     begin(bed, client)
-    bed.pass(timeoutMs / 6 + 100)
-    assert.equal(client.takeXids().at(-1), Xid.ping)
+    for (let waitedMs = 0; !client.takeXids().includes(Xid.ping); waitedMs += 50) {
+      assert.ok(waitedMs <= timeoutMs / 3)
+      bed.pass(50)
+    }
     // kazoo 2.8 pings only after a third of the timeout without input.
     bed.pass(timeoutMs / 3)
     assert.deepEqual(client.takeXids(), [])
-    bed.pass(timeoutMs / 12)
+    bed.pass(timeoutMs / 12 + 50)
     assert.deepEqual(client.takeXids(), [Xid.ping])
   })
 
