@@ -26,6 +26,7 @@ const options = parseOptions({
   other: '',
   polled: false,
   traced: false,
+  partitioned: false,
   pairs: count(16),
   seconds: positive(8),
   connections: count(20),
@@ -39,7 +40,9 @@ const swapIntervalMs = 100
 /** The export thread loads its code during the warm-up, on the core that the compiler needs. */
 const warmUpSeconds = options.traced ? 10 : 4
 const poller = options.polled ? new Poller(await freePort()) : undefined
-const settings = snapshotEvery(1_000_000)
+/** The load's nodes stay in the root group, so the comparison is of the gateway. */
+const gateway = options.partitioned ? ['quorate.partitions=/units/*'] : []
+const settings = [...snapshotEvery(1_000_000), ...gateway]
 await using collector = options.traced ? await startOtlpReceiver() : undefined
 const tracing = collector === undefined ? [] : [`quorate.traces.endpoint=${collector.url}`]
 const thisBuild = quorate('this', {
