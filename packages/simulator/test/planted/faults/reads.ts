@@ -47,6 +47,7 @@ export const readFaults: readonly PlantedFault[] = [
   },
   {
     name: 'read-waits-for-all-proposals',
+    faultNames: ['disk.stall-commits'],
     explanation:
       'A leader that may trail a follower delays each `exists` until all proposals are committed.',
     edits: [
