@@ -127,7 +127,7 @@ export class BackedUpEnsemble implements Addition, StoreListener {
     const { history } = backup.manifest
     const { number } = this.#plan
     if (!ensembleByHistory.has(history) && [...ensembleByHistory.values()].includes(number))
-      this.#runner.world.reported('BACKUPS histories begun anew')
+      this.#runner.world.reported('BACKUPS further histories')
     ensembleByHistory.set(history, number)
     const calm = this.#calm
     const offersTime = backup.manifest.fromMs <= backup.manifest.untilMs

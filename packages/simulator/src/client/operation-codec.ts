@@ -37,11 +37,11 @@ import {
   setDataRequest,
   setWatches2Request,
   statResponse,
-  utf8Decode,
   utf8Encode,
   watchTypeRequest,
   writeInt32,
 } from '@quorate/protocol'
+import { charsOf } from '../history/tree-view.ts'
 import {
   type Answer,
   isLinearizable,
@@ -49,8 +49,6 @@ import {
   type SingleWrite,
   type WriteOperation,
 } from './operation.ts'
-
-const noBytes = new Uint8Array(0)
 
 /** Reused for every frame. */
 const frameWriter = new JuteWriter(4_096)
@@ -262,9 +260,9 @@ export function decodeAnswer(operation: Operation, body: Uint8Array): Answer {
   }
 }
 
+/** As in the model of the tree, each byte is one character, because counters store binary numbers. */
 export function textOf(data: Uint8Array | null): string {
-  const bytes = data ?? noBytes
-  return utf8Decode(bytes, 0, bytes.length)
+  return charsOf(data) ?? ''
 }
 
 function read<T>(codec: Codec<T>, body: Uint8Array): T {

@@ -109,7 +109,7 @@ export type Outcome = { readonly xid: number } & (
 export interface Answer {
   readonly path?: string
   readonly stat?: Stat
-  /** Workloads write only text, so null data and invalid UTF-8 do not occur. */
+  /** One character per byte. Null data is empty. */
   readonly data?: string
   /** Names of children, or the paths of a session's ephemerals. */
   readonly children?: readonly string[]

@@ -11,7 +11,7 @@ import {
   requestHeader,
 } from '@quorate/protocol'
 import type { Operation } from '../../src/client/operation.ts'
-import { encodeOperation } from '../../src/client/operation-codec.ts'
+import { encodeOperation, textOf } from '../../src/client/operation-codec.ts'
 
 /** The header's type, and a reader of what follows it. */
 function sent(operation: Operation): { readonly type: number; readonly body: JuteReader } {
@@ -57,4 +57,8 @@ test('reconfigurations and credentials are sent as text', () => {
   const auth = sent({ type: 'auth', credentials: 'super:x' })
   assert.equal(auth.type, OpCode.auth)
   assert.equal(authPacket.decode(auth.body).scheme, 'digest')
+})
+
+test('a binary value is read as the model of the tree stores it', () => {
+  assert.equal(textOf(Uint8Array.of(0, 0x81)), '\0\x81')
 })
