@@ -29,6 +29,12 @@ interface Connection extends Attached {
   hasReconfigured: boolean
 }
 
+/** The last two instants at which a link delivered bytes. They are equal if there was only one. */
+interface Heard {
+  readonly lastUs: number
+  readonly previousUs: number
+}
+
 interface Server {
   term: TermStarted | undefined
   /** Whether this server's own vote is a quorum. With weights, that is possible even among several voters. */
@@ -36,7 +42,7 @@ interface Server {
   /** The open connections that got their session during a term. */
   readonly connections: Map<number, Connection>
   /** Since the last term ended, when each link from a leader, and each link from a learner, last delivered bytes. */
-  readonly heardAtUs: Record<'leaders' | 'learners', Map<number, number>>
+  readonly heardAtUs: Record<'leaders' | 'learners', Map<number, Heard>>
   readonly reloads: NeedlessReloads
   /** Since the last term ended, whether the server has loaded its state or has been sent a snapshot. */
   hasNewHistory: boolean
@@ -125,7 +131,7 @@ export class HeldConnections implements Checker {
         )
         return undefined
       case 'peerHeard':
-        server.heardAtUs[observation.from].set(observation.connection, atUs)
+        hear(server.heardAtUs[observation.from], observation.connection, atUs)
         return undefined
       case 'ticked':
         return overdue(server, atUs)
@@ -288,13 +294,23 @@ function holdOf(
 ): Hold {
   const contacts = [...server.heardAtUs[role === 'leading' ? 'learners' : 'leaders'].values()]
   const needsNobody = role === 'leading' && (server.isQuorum || contacts.length === 0)
-  const lastUs = needsNobody ? endedAtUs : Math.max(...contacts, 0)
+  const lastUs = needsNobody ? endedAtUs : Math.max(...contacts.map((it) => it.lastUs), 0)
+  // After a pause, a leader reads each link's old bytes and then its end, so a quorum of them is never heard together.
+  const certainUs = contacts.map((it) =>
+    role === 'leading' && it.lastUs === endedAtUs ? it.previousUs : it.lastUs,
+  )
   const thirdUs = (timeoutMs / 3) * usPerMs
   return {
-    earliestUs: Math.min(endedAtUs, ...contacts) - noticeUs + thirdUs * (1 - driftMax),
+    earliestUs: Math.min(endedAtUs, ...certainUs) - noticeUs + thirdUs * (1 - driftMax),
     latestUs: lastUs + noticeUs + thirdUs * (1 + driftMax),
     epoch,
   }
+}
+
+function hear(links: Map<number, Heard>, connection: number, atUs: number): void {
+  const { lastUs: previousUs = atUs } = links.get(connection) ?? {}
+  if (!links.has(connection) || previousUs < atUs)
+    links.set(connection, { lastUs: atUs, previousUs })
 }
 
 function overdue({ connections }: Server, atUs: number): string | undefined {

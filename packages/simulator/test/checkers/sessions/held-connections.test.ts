@@ -5,6 +5,7 @@ import { HeldConnections } from '../../../src/checkers/sessions/held-connections
 import { NeedlessReloads } from '../../../src/checkers/sessions/needless-reloads.ts'
 import type { TreeView } from '../../../src/history/tree-view.ts'
 import type { Observation, Released } from '../../../src/history/observation.ts'
+import { TxnHistory } from '../../../src/history/txn-history.ts'
 import {
   applied,
   createSessionBody,
@@ -131,4 +132,18 @@ function verdictWith(weight: number): string | undefined {
 test('a leader that is a quorum by its weight is in contact until its term ends', () => {
   assert.equal(verdictWith(2), undefined)
   assert.match(verdictWith(1)!, /still holds n1/)
+})
+
+test('held-connections: a leader need not count the bytes that it reads as its term ends', () => {
+  const leads: Observation = { type: 'termStarted', server, role: 'leading', epoch: 1, lastZxid: 1 }
+  const learner: Observation = { type: 'peerHeard', server, connection: 9, from: 'learners' }
+  const checker = new HeldConnections(new TxnHistory())
+  const verdictAfter = (pauseUs: number): string | undefined => {
+    checker.observe({ type: 'serverEnded', server, losesPower: true, losesDisk: false }, 0)
+    for (const event of [leads, attached, learner]) checker.observe(event, 0)
+    checker.observe(learner, pauseUs)
+    return checker.observe(released('timeout'), pauseUs)
+  }
+  assert.equal(verdictAfter(2_000_000), undefined)
+  assert.match(verdictAfter(500_000)!, /could have held it/)
 })
