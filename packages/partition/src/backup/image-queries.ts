@@ -1,6 +1,9 @@
 /**
  * Serves the image of one replica's tree to a backup, in pages. An open image delays this replica's snapshots and state transfers, so it
  * is closed when its reader falls silent.
+ *
+ * A backup needs an image of every group at once, and a busy replica may write one snapshot after another. So after it has refused a
+ * backup, a replica begins no periodic snapshot until a backup has read its image, or for the time of a lease.
  */
 import type { Appointment, Clock } from '@quorate/consensus'
 import { JuteWriter } from '@quorate/protocol'
@@ -14,6 +17,7 @@ export interface ImageSource {
   readonly tree: Tree
   /** Calls `ready` at once unless another image is open. */
   openImage(ready: (image: SnapshotImage) => void): Appointment
+  deferSnapshots?(isDeferred: boolean): void
 }
 
 export const imageLeaseMs = 30_000
@@ -41,7 +45,7 @@ export class ImageQueries {
     closeImage: {
       takes: { id: 'string' },
       run: ({ id }) => {
-        if (this.#open?.id === id) this.close()
+        if (this.#open?.id === id) this.#closeImage()
         return succeeded({})
       },
     },
@@ -49,6 +53,7 @@ export class ImageQueries {
   readonly #source: ImageSource
   readonly #clock: Clock
   #open: OpenImage | undefined
+  #deferral: Appointment | undefined
 
   constructor(source: ImageSource, clock: Clock) {
     this.#source = source
@@ -59,7 +64,10 @@ export class ImageQueries {
     const opened: SnapshotImage[] = []
     if (this.#open === undefined) this.#source.openImage((image) => opened.push(image)).cancel()
     const [image] = opened
-    if (image === undefined) return refused('busy', 'a snapshot or another backup is in progress')
+    if (image === undefined) {
+      this.#deferSnapshots()
+      return refused('busy', 'a snapshot or another backup is in progress')
+    }
     const unsent = new Uint8Array(0)
     this.#open = { id, image, unsent, hasMore: true, sentBytes: 0, lease: this.#lease() }
     const { position, lastZxid, control, digest } = this.#source.tree
@@ -92,8 +100,25 @@ export class ImageQueries {
     return open
   }
 
-  /** Call it when the replica's term ends. */
+  /** Call it when the replica's term ends, or a backup has all that it needs. */
   close(): void {
+    this.#endDeferral()
+    this.#closeImage()
+  }
+
+  #deferSnapshots(): void {
+    this.#deferral?.cancel()
+    this.#deferral = this.#clock.after(imageLeaseMs, () => this.#endDeferral())
+    this.#source.deferSnapshots?.(true)
+  }
+
+  #endDeferral(): void {
+    this.#deferral?.cancel()
+    this.#deferral = undefined
+    this.#source.deferSnapshots?.(false)
+  }
+
+  #closeImage(): void {
     const open = this.#open
     this.#open = undefined
     open?.lease.cancel()
@@ -101,6 +126,6 @@ export class ImageQueries {
   }
 
   #lease(): Appointment {
-    return this.#clock.after(imageLeaseMs, () => this.close())
+    return this.#clock.after(imageLeaseMs, () => this.#closeImage())
   }
 }

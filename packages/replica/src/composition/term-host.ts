@@ -183,7 +183,7 @@ export class TermHost
     const { authority, tree } = service
     const { group } = this.options
     if (group !== undefined && !authority.isReadOnly && this.#groupService === undefined) {
-      const { history } = this.deployment
+      const { history, snapshots } = this.deployment
       const unusedId = this.#sessionIds.next(() => false)
       const entered = (): void => this.entered()
       const { isRoot } = group
@@ -191,6 +191,7 @@ export class TermHost
         service,
         tree,
         history,
+        snapshots,
         isRoot,
         unusedId,
         entered,

@@ -25,6 +25,7 @@ export interface GroupServiceParts {
   readonly service: ClientService
   readonly tree: Tree
   readonly history: { openImage(ready: (image: SnapshotImage) => void): Appointment }
+  readonly snapshots?: { isDeferred: boolean } | undefined
   readonly isRoot: boolean
   /** A session id that this server has not issued before. */
   readonly unusedId: SessionId
@@ -134,6 +135,11 @@ export class ReplicaGroupService implements Required<GroupService> {
 
   openImage(ready: (image: SnapshotImage) => void): Appointment {
     return this.#parts.history.openImage(ready)
+  }
+
+  deferSnapshots(isDeferred: boolean): void {
+    const { snapshots } = this.#parts
+    if (snapshots !== undefined) snapshots.isDeferred = isDeferred
   }
 
   flush(): void {

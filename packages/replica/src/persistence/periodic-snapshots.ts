@@ -40,6 +40,8 @@ export interface SnapshotRequest {
 }
 
 export class PeriodicSnapshots {
+  /** While set, no snapshot begins unless an administrator asks for one, or disk space needs it. */
+  isDeferred = false
   readonly #options: ReplicaOptions
   readonly #driver: SnapshotDriver
   readonly #history: SnapshotSource
@@ -75,6 +77,7 @@ export class PeriodicSnapshots {
 
   /** Takes the next periodic snapshot now. */
   advance(): void {
+    this.isDeferred = false
     this.#isDue = true
     this.takeDue()
   }
@@ -98,6 +101,7 @@ export class PeriodicSnapshots {
   /** Takes a snapshot and starts a new log file, if the schedule or an administrator has asked for one. */
   takeDue(): void {
     if (!this.#isDue || this.#isTaking) return
+    if (this.isDeferred && this.#waiting.length === 0) return
     this.#isDue = false
     this.#schedule.taken()
     if (this.#history.requestCheckpoint?.() === true && this.#waiting.length === 0) return

@@ -50,6 +50,17 @@ test('a later change of a Raft leader does not look like a clock that went back'
   )
 })
 
+test('a backup gets its images although every replica writes one snapshot after another', async () => {
+  const settings = { snapCount: 4, snapshotSliceBytes: 100, snapshotPauseUs: 100_000 }
+  const recording = await record({ settings }, (each) =>
+    underLoad(each, async () => {
+      await each.bed.sleep(2_000)
+      await each.backUp()
+    }),
+  )
+  assert.equal(recording.backups.length, 2)
+})
+
 test('an archive whose root log ends before the recorded end has a gap', async () => {
   const recording = await record({}, async () => {})
   const [{ path: backup, timeMs }] = recording.backups
