@@ -20,6 +20,8 @@ export interface World {
   readonly hasLogDirectory?: boolean | undefined
   /** Whether each server draws thresholds and settings of its own. */
   readonly variesServers?: boolean | undefined
+  /** Whether every event-loop iteration ends at once, although the servers vary. */
+  readonly hasFastIterations?: boolean | undefined
   /** Whether the load comes in bursts. Such a run has about a fifth of the transactions. */
   readonly hasBursts?: boolean | undefined
   /** Whether the run concentrates on full volumes. */

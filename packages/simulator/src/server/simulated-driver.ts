@@ -92,7 +92,8 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   constructor(parts: SimulatedDriverParts) {
     const { world, host } = parts
     const random = world.random.fork(`iterations of ${host.name} ${host.life}`)
-    this.#nextTurnUs = world.variesServers === true ? random.pick([0, 2_000, 5_000, 10_000]) : 0
+    const mayBeSlow = world.variesServers === true && world.hasFastIterations !== true
+    this.#nextTurnUs = mayBeSlow ? random.pick([0, 2_000, 5_000, 10_000]) : 0
     this.#parts = parts
     this.retention = new RetentionReporter({ ...parts, streams: parts.settings.streams })
     this.#directory = parts.directory ?? new SimulatedDirectory(parts)

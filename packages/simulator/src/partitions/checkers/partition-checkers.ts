@@ -105,7 +105,10 @@ export class PartitionCheckers {
       for (let next = cursor.next(); next !== undefined; next = cursor.next())
         this.commit(group, next.txn)
     }
-    return { ...runner.world, random: runner.world.random.fork(`group ${group}`), observe }
+    const random = runner.world.random.fork(`group ${group}`)
+    // The root group gets the pings of all sessions. With slow iterations they can overload it, and its clients would leave.
+    const hasFastIterations = group === 0 && this.#options.isQuiet
+    return { ...runner.world, random, hasFastIterations, observe }
   }
 
   /** Checks a transaction that a group has committed, and adds it to the combined history. */
