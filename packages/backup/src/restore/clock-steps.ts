@@ -76,13 +76,20 @@ function doubtIn(
 
 /** The earliest time by which these manifests show that the transaction was committed, or Infinity. */
 function committedBy(backups: readonly StoredBackup[], group: number, zxid: Zxid): number {
-  const times = backups.flatMap(({ manifest }) => {
+  const times = backups.flatMap((backup) => {
+    const { manifest } = backup
     // Releases up to 0.8.0 read only the root group's log at the start of a round.
     const { starts, fromMs, untilMs, ends, committed = { 0: ends[0]! } } = manifest
-    if (zxid <= (committed[group] ?? 0)) return untilMs
+    if (zxid <= (committed[group] ?? 0) && !hasOnlySnapshot(backup)) return untilMs
     return zxid <= (starts[group] ?? 0) ? Math.max(fromMs, untilMs) : []
   })
   return Math.min(...times)
+}
+
+/** Until logs are archived, `untilMs` is when the snapshot began. The snapshot can have later transactions, up to `fromMs`. */
+function hasOnlySnapshot({ manifest }: StoredBackup): boolean {
+  const { fromMs, untilMs, starts, ends, committed } = manifest
+  return committed === undefined && untilMs < fromMs && compareZxids(starts, ends) === 0
 }
 
 function describe({ zxid, timeMs }: ArchivedTxn): string {
@@ -99,6 +106,7 @@ async function goesBackTo(
   const competes = (timeMs: number): boolean =>
     chosen.manifest.fromMs <= timeMs && timeMs <= toTimeMs
   if (compareZxids(ends, chosen.manifest.ends) <= 0) return false
+  if (hasOnlySnapshot(later)) return competes(fromMs)
   if (competes(untilMs)) return true
   // A server replaces a backup as soon as the clock is set to before its start, so the others need not be read.
   if (toTimeMs < fromMs && fromMs <= untilMs) return false
