@@ -24,8 +24,9 @@ export class PeerMessageTap {
 
   /** @param port what the connection carries, if several kinds share one port */
   sent(sender: Endpoint, bytes: Uint8Array, port: string = sender.port): void {
-    // A leader's messages on the quorum port contain no votes or acknowledgements, and may contain a raw snapshot.
+    // A leader's messages to a learner contain no votes or acknowledgements, and may contain a raw snapshot. A learner can join on either port.
     if (port !== 'election' && !(port === 'quorum' && sender.isDialler)) return
+    if (sender.peer !== undefined && this.#streamOf(sender.peer).join !== undefined) return
     const stream = this.#streamOf(sender)
     stream.splitter.push(bytes, 0, bytes.length, (type, zxid, data, start, end, authinfo) => {
       this.#take(sender, stream, { type, zxid, bytes: data, start, end, authinfo })
