@@ -111,7 +111,7 @@ export function classifyTail(broken: BrokenRecord): LogTail {
  *
  * Also makes the file's contents durable. Records that a killed process wrote without an fsync were read from the page cache, and must not
  * disappear after others have seen them. They are rewritten before the fsync: after a failed fsync, the cache marks pages as clean although
- * they never reached the disk, so the next fsync would skip them and succeed.
+ * they never reached the disk, so the next fsync would skip them and succeed. For the same reason, a clean file is truncated too.
  */
 export function settleTail(disk: Disk, directory: string, tail: LogTail, done: Done): void {
   inSteps([(next) => settleFile(disk, tail, next), (next) => disk.syncNames(directory, next)], done)
@@ -125,7 +125,7 @@ function settleFile(disk: Disk, tail: LogTail, done: Done): void {
   const file = disk.openForWrite(tail.file, { truncate: false })
   handOver(
     (handed) => {
-      if (tail.kind !== 'clean') file.truncate(tail.offset)
+      file.truncate(tail.offset)
       rewrite(file, tail.offset, handed)
     },
     closing(file, done),

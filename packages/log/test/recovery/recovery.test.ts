@@ -74,6 +74,20 @@ test('a record that a failed sync left in the cache is durable once it was recov
   assert.deepEqual(recovered(disk).replayed, [1, 2])
 })
 
+test('records do not return after a truncation whose sync failed, once the shorter log was recovered', () => {
+  let fails = false
+  const disk = new MemoryDisk({ failsSync: () => fails })
+  putSnapshots(disk, 0)
+  writeLog(disk, [[1, 2, 3]])
+  fails = true
+  const directories = { dataDirectory: data, logDirectory: data }
+  assert.throws(() => truncateLog({ disk, ...directories, zxid: 2 }, rethrow), /EIO/)
+  fails = false
+  assert.deepEqual(recovered(disk).replayed, [1, 2])
+  disk.crash()
+  assert.deepEqual(recovered(disk).replayed, [1, 2])
+})
+
 test('a server that was killed between two files, before the sync of both, has both at the next start', () => {
   const written = new MemoryDisk()
   writeLog(written, [[1, 2]])
