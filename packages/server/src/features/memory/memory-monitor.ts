@@ -39,6 +39,9 @@ const reclaimGrowthShare = 0.025
 /** A full collection of such a heap takes tens of milliseconds. */
 const smallHeapBytes = 96 * 1_048_576
 const limitIntervalMs = 1_000
+/** Reading the limit wakes the process about twenty times, so a server that has enough memory and does not grow reads it less often. */
+const steadyLimitIntervalMs = 10_000
+const steadyGrowthBytesMax = 1_048_576
 /** The child process of scheduled backups. Every member counts it, because one that is full may have to take them over. */
 const backupBytes = 32 * 1_048_576
 /** The same with AWS's SDK and one part of an upload. */
@@ -71,7 +74,7 @@ export class MemoryMonitor {
   #isReclaiming = false
   /** The sum of the sampling intervals, which is all the clock that the monitor needs. */
   #elapsedMs = 0
-  #limitReadAtMs = 0
+  #lastLimitRead = { atMs: 0, usedBytes: 0 }
   /** The least use since the last blocking collection. */
   #collectedBytes = 0
   #reclaimed = { share: 0, atMs: 0, durationMs: 0 }
@@ -118,8 +121,12 @@ export class MemoryMonitor {
   }
 
   #followLimit(): void {
-    if (this.#isGroup || this.#elapsedMs - this.#limitReadAtMs < limitIntervalMs) return
-    this.#limitReadAtMs = this.#elapsedMs
+    const { atMs, usedBytes } = this.#lastLimitRead
+    const isSteady =
+      this.pressure.level === 'ok' && this.usedBytes - usedBytes <= steadyGrowthBytesMax
+    const intervalMs = isSteady ? steadyLimitIntervalMs : limitIntervalMs
+    if (this.#isGroup || this.#elapsedMs - atMs < intervalMs) return
+    this.#lastLimitRead = { atMs: this.#elapsedMs, usedBytes: this.usedBytes }
     this.limitRead = refreshMemoryLimit().then(() => this.updateBudget())
   }
 

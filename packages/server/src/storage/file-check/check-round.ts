@@ -12,7 +12,7 @@ import { basename } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { LogCode } from '@quorate/consensus'
 import { type DataFile, listLogs, listSnapshots, type SnapshotFile } from '@quorate/log'
-import { replyOf } from '@quorate/log/internal'
+import { indexAt, replyOf } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { FileUpkeep } from '@quorate/replica/internal'
 import { callInBackground, readInBackground } from '../../disk/background-files.ts'
@@ -25,6 +25,7 @@ import { scanLog } from './log-scan.ts'
 import { scanEngineFiles, scanMarker } from './small-files.ts'
 import { scanSnapshot } from './snapshot-scan.ts'
 import type { StoreScan } from './store-scan.ts'
+import type { VerifiedFiles } from './verified-files.ts'
 
 export interface RoundParts {
   readonly driver: ReplicaDriver
@@ -33,6 +34,7 @@ export interface RoundParts {
   readonly space: { hasOpenFinding: boolean }
   readonly log: LogSink<LogCode>
   readonly pacer: CheckPacer
+  readonly verified: VerifiedFiles
   readonly signal: AbortSignal
   /** Undefined if the tree is in memory. */
   readonly store: StoreScan | undefined
@@ -71,8 +73,10 @@ export class CheckRound {
     const inFolder = await this.#scanLogFolder()
     const small = await scanEngineFiles(upkeep, pacer)
     const [base] = await this.#listSnapshots()
-    const inBase = await this.#scanBase(base)
-    const inLog = inFolder ?? (base && (await this.#scanLog(base.zxid)))
+    const [inBase, inLog] =
+      base === undefined || inFolder !== undefined
+        ? [await this.#scanBase(base), inFolder]
+        : await this.#scanHistory(base)
     const [marker] = await this.#listSnapshots()
     const isStoreRead = pacer.isStoreDue || (inBase ?? inLog) !== undefined
     const stored = isStoreRead ? await store?.next(marker?.zxid) : undefined
@@ -110,6 +114,17 @@ export class CheckRound {
     const { dataDirectory, logDirectory } = this.#history.backgroundFiles
     for (const directory of [dataDirectory, logDirectory]) await requireWritable(directory)
     upkeep.creationFailure = undefined
+  }
+
+  /** @returns the findings in the snapshot, and in the logs after it */
+  async #scanHistory(base: SnapshotFile): Promise<readonly (Finding | undefined)[]> {
+    const position = `${this.#revision} ${this.#history.durableZxid}`
+    const logs = await this.#listLogs()
+    const paths = [base, ...logs.slice(indexAt(logs, base.zxid + 1))].map(({ path }) => path)
+    return await this.#parts.verified.check(paths, position, async () => [
+      await this.#scanBase(base),
+      await this.#scanLog(base.zxid),
+    ])
   }
 
   async #scanBase(base: SnapshotFile | undefined): Promise<Finding | undefined> {

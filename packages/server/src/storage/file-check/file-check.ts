@@ -10,8 +10,9 @@ import { isStoredMode } from '../tree-stores.ts'
 import { CheckPacer } from './check-pacer.ts'
 import { CheckRound, type RoundParts } from './check-round.ts'
 import { StoreScan } from './store-scan.ts'
+import { VerifiedFiles } from './verified-files.ts'
 
-export interface FileCheckParts extends Omit<RoundParts, 'pacer' | 'signal' | 'store'> {
+export interface FileCheckParts extends Omit<RoundParts, 'pacer' | 'verified' | 'signal' | 'store'> {
   readonly config: ServerConfig
   readonly machine: Machine
   readonly meters: ServerMeters
@@ -39,6 +40,7 @@ export class FileCheck {
       setTimeout(delayMs, undefined, { signal, ref: false })
     const { groups = 0, groupsMax = 0 } = config.partitions ?? {}
     const pacer = new CheckPacer(pause, 1 + (groups === 'auto' ? groupsMax : groups))
+    const verified = new VerifiedFiles()
     const store = isStoredMode(config) ? new StoreScan(config.dataDir, pacer, signal) : undefined
     // A restart needs these files, if the replica has them, and no round can write them again.
     const identityNames = new Set(['identity.json', 'layout', config.ensemble && 'myid'])
@@ -50,7 +52,7 @@ export class FileCheck {
       let round: CheckRound | undefined
       try {
         await pacer.beforeRound()
-        round = new CheckRound({ ...parts, pacer, signal, store })
+        round = new CheckRound({ ...parts, pacer, verified, signal, store })
         if (await round.run()) {
           meters.filesCheckedAtMs = Date.now()
           parts.space.hasOpenFinding = false
