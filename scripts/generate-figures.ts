@@ -8,7 +8,7 @@ import {
 } from '../bench/client/client-report.ts'
 import { renderHolderTables } from '../bench/client/holder-report.ts'
 import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
-import { floodTables } from '../bench/floods/flood-report.ts'
+import { renderFairness } from '../bench/floods/flood-report.ts'
 import { renderIdleTable } from '../bench/idle/idle-report.ts'
 import { renderLoads } from '../bench/large/large-report.ts'
 import { partitionTables } from '../bench/partitions/partition-report.ts'
@@ -45,11 +45,10 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
     'writes-distance': renderWriteTable,
     holder: renderHolderTables,
     writes: renderPublishedWrites,
-    'floods-fairness': floodTables.fairness,
+    'floods-fairness': renderFairness,
     'storage-restart': storageTables.restart,
     'storage-limit': storageTables.limit,
     'storage-cached': storageTables.cached,
-    'storage-durable': storageTables.durable,
     'changes-delivery': changeTables.delivery,
     'changes-overhead': changeTables.overhead,
   },

@@ -11,13 +11,13 @@ import { setTimeout as elapsed } from 'node:timers/promises'
 import { startOtlpReceiver } from '../../harness/otlp-receiver.ts'
 import { freePort } from '../../harness/ports.ts'
 import { runChecked } from '../../harness/run-program.ts'
-import { Poller } from '../admin/poller.ts'
 import { probe, quorateBench } from '../load/quorate-bench.ts'
 import { median, sum } from '../runner/medians.ts'
 import { count, parseOptions, positive, zeroOrMore } from '../runner/options.ts'
 import type { Figures } from '../runner/results.ts'
 import { type Cluster, withCluster } from '../servers/cluster.ts'
 import { quorate, snapshotEvery, type System } from '../servers/systems.ts'
+import { Poller } from './poller.ts'
 
 /** This build's operations per second, and its CPU time per operation, divided by those of the other build. */
 type Ratios = Readonly<Record<'throughput' | 'cpu', number>>

@@ -1,6 +1,5 @@
-/** The tables of the `floods` benchmark. */
+/** The table of the `floods` benchmark. */
 import { type Medians, rounded, sum, table } from '../runner/medians.ts'
-import type { Render } from '../runner/record.ts'
 import { floodKinds } from './flood-kinds.ts'
 
 const faults = {
@@ -12,7 +11,7 @@ const faults = {
   abortedRuns: 'runs that could not be completed',
 }
 
-function renderFairness(medians: Medians): string {
+export function renderFairness(medians: Medians): string {
   const kinds = floodKinds.filter((kind) => medians.cases.includes(kind))
   const runs = kinds.flatMap((kind) => medians.servers.map((server) => ({ kind, server })))
   const rows = kinds.map((kind) => [
@@ -33,18 +32,4 @@ function renderFairness(medians: Medians): string {
     table([['Flood', ...medians.servers.map((server) => medians.label(server))], ...rows]),
     notes.join('\n') || 'No request failed, and no connection was lost.',
   ].join('\n\n')
-}
-
-function renderLimits(medians: Medians): string {
-  const rows = medians.cases.map((name) => {
-    const of = (figure: string) => medians.median('Quorate', { case: name, figure })
-    return [`\`${name}\``, rounded(of('limit')), rounded(of('measured')), rounded(of('failures'))]
-  })
-  const heading = ['Measure', 'Limit', 'Measured', 'Failures']
-  return `${medians.conditions}\n\n${table([heading, ...rows])}`
-}
-
-export const floodTables: Readonly<Record<'fairness' | 'limits', Render>> = {
-  fairness: renderFairness,
-  limits: renderLimits,
 }

@@ -1,19 +1,15 @@
-/** Measures a quiet client beside each kind of flood, and the accuracy of rate limits. bench/README.md describes the method. */
-import { ZooKeeper } from '@quorate/client'
-import { digestId } from '@quorate/protocol'
-import { formatLimits, limitsPath } from '@quorate/replica/internal'
+/** Measures a quiet client beside each kind of flood. bench/README.md describes the method. */
 import { startAll, timedStart, zkbench } from '../load/zkbench.ts'
 import { parseOptions, positive, someOf } from '../runner/options.ts'
-import { recordParts, type Reporter } from '../runner/record.ts'
+import { record, type Reporter } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
 import { compareWarm, warmOptions, type Workload } from '../runner/warm-comparison.ts'
-import { type Cluster, compare, type Measure, withClusters } from '../servers/cluster.ts'
+import { type Cluster, withClusters } from '../servers/cluster.ts'
 import { etcd, javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
-import { type FloodKind, floodKinds, floods, writeBytes } from './flood-kinds.ts'
-import { floodTables } from './flood-report.ts'
+import { type FloodKind, floodKinds, floods } from './flood-kinds.ts'
+import { renderFairness } from './flood-report.ts'
 
 const options = parseOptions({
-  only: someOf(['fairness', 'limits']),
   systems: someOf(['Quorate', 'ZooKeeper', 'etcd']),
   kinds: someOf(floodKinds),
   follower: false,
@@ -28,11 +24,10 @@ const keyCount = 16
 const childCount = 10_000
 /** The time that zkbench has to connect before the flood starts. */
 const setUpMs = 300
-const login = 'super:bench'
 
-/** @param warm the unmeasured seconds in which the flood fills the queues, or uses up a limit's burst */
-function schedule(secs: number, warm: number = secs / 2): Figures {
-  return { since: Date.now() + setUpMs, warm, secs }
+/** In the unmeasured first seconds, the flood fills the queues. */
+function schedule(secs: number): Figures {
+  return { since: Date.now() + setUpMs, warm: secs / 2, secs }
 }
 
 /** The address of the quiet client's server, and that of a follower other than it. */
@@ -95,54 +90,13 @@ async function fairness(clusters: readonly Cluster[], reporter: Reporter): Promi
   await compareWarm(options, contenders, reporter)
 }
 
-/** @param unitsPerRequest how much of the limit one request of this flood uses */
-function accuracy(
-  kind: FloodKind,
-  measure: 'requestsPerSecond' | 'bytesPerSecond',
-  { limit, unitsPerRequest }: { readonly limit: number; readonly unitsPerRequest: number },
-): Measure {
-  return {
-    clusterSize: 3,
-    async run(cluster, report) {
-      await timedStart(cluster)
-      const { own } = await addresses(cluster)
-      await using zk = new ZooKeeper(own)
-      await zk.addAuth('digest', login)
-      const text = formatLimits([
-        { kind: 'path', subject: '/zkb', [measure]: limit, isReportOnly: false },
-      ])
-      await zk.create(limitsPath, text, { createParents: true })
-      const flood = await zkbench(cluster, 'flood', {
-        ...schedule(options.seconds, 5),
-        ...floods[kind],
-        hosts: own,
-      })
-      const measured = (unitsPerRequest * (flood['alone_s']! + flood['shared_s']!)) / 2
-      report(measure, { limit, measured, failures: flood['failed']! + flood['disconnects']! })
-    },
-  }
-}
-
-/** The path, headers and stat of a write and its reply. */
-const writeOverheadBytes = 124
-const accuracies = [
-  accuracy('reads', 'requestsPerSecond', { limit: 2_000, unitsPerRequest: 1 }),
-  accuracy('writes', 'bytesPerSecond', {
-    limit: 2_000_000,
-    unitsPerRequest: writeBytes + writeOverheadBytes,
-  }),
-]
-
-const settings = [`DigestAuthenticationProvider.superDigest=${digestId(login)}`]
 const systems = {
-  Quorate: quorate('Quorate', { settings }),
+  Quorate: quorate('Quorate'),
   ZooKeeper: zooKeeper(options),
   // By default, etcd keeps 100,000 log entries in memory, however large their values are.
   etcd: etcd(options.etcd, { settings: ['--snapshot-count=10000'] }),
 }
 const chosen = options.systems.map((name) => systems[name])
-await recordParts(options, { folderPrefix: 'floods', tables: floodTables }, (part, reporter) =>
-  part === 'fairness'
-    ? withClusters(options, chosen, 3, (clusters) => fairness(clusters, reporter))
-    : compare(options, [systems.Quorate], accuracies, reporter),
+await record(options, { folder: 'floods-fairness', render: renderFairness }, (reporter) =>
+  withClusters(options, chosen, 3, (clusters) => fairness(clusters, reporter)),
 )

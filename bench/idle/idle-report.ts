@@ -14,5 +14,7 @@ export function renderIdleTable(medians: Medians): string {
       it.servers.map((server) => rounded(it.median(server, { case: name, figure: 'cpuPercent' }))),
     ),
   ])
-  return `${medians.conditions}\n\n${table([heading, ...rows])}`
+  // The servers have served a load, although not by the rule for rates.
+  const conditions = medians.conditions.replace(' Includes warm-up.', '')
+  return `${conditions}\n\n${table([heading, ...rows])}`
 }

@@ -1,7 +1,8 @@
-/** Compares the CPU time of idle servers. bench/README.md describes the method. */
+/** Compares the CPU time of servers that have served a load and are now idle. bench/README.md describes the method. */
 import { resolve } from 'node:path'
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { consensusLine } from '../../harness/consensus.ts'
+import { zkbench } from '../load/zkbench.ts'
 import { count, parseOptions, positive, zeroOrMore } from '../runner/options.ts'
 import { watchCpus } from '../runner/process-usage.ts'
 import { record, type Reporter } from '../runner/record.ts'
@@ -12,10 +13,12 @@ import { renderIdleTable } from './idle-report.ts'
 const options = parseOptions({
   other: '',
   settings: '',
-  warmUp: zeroOrMore(90),
-  repetitions: count(2),
-  // Quorate surveys its data directory once in this time.
-  seconds: positive(30),
+  load: zeroOrMore(30),
+  // Both runtimes collect the garbage of the load, and Quorate checks the files that it has written.
+  warmUp: zeroOrMore(300),
+  repetitions: count(3),
+  // Quorate's slowest periodic work runs once in this time.
+  seconds: positive(60),
   ...javaOptions,
 })
 
@@ -45,6 +48,8 @@ async function measure(clusters: readonly Cluster[], reporter: Reporter): Promis
     await cluster.awaitServing()
   }
   const versions = await Promise.all(clusters.map((cluster) => cluster.version()))
+  for (const cluster of options.load > 0 ? clusters : [])
+    await zkbench(cluster, 'load', { conns: 50, reads: 90, size: 1_024, secs: options.load })
   await elapsed(1_000 * options.warmUp)
   for (let repetition = 1; repetition <= options.repetitions; repetition++) {
     const meters = clusters.map(({ members }) => watchCpus(members.map(({ pid }) => pid)))

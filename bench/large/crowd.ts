@@ -10,7 +10,6 @@ export interface CrowdPlan {
   readonly ports: readonly number[]
   /** The share of each full count that this process has. */
   readonly scale: number
-  readonly minutes: number
 }
 
 export function times<Item>(length: number, make: (index: number) => Item): Item[] {

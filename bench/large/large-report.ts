@@ -27,7 +27,7 @@ export function renderLoads(medians: Medians): string {
   const cases = medians.cases.toSorted((a, b) => rankOf(a) - rankOf(b))
   const rows = cases.flatMap((name) =>
     medians.servers.flatMap((server) => {
-      const { outcome, detail, measuredOn, version, scale = 1 } = figuresOf(medians, name, server)
+      const { outcome, detail, version, scale = 1 } = figuresOf(medians, name, server)
       const title = scenarios[name]?.title ?? phaseTitles[name]
       if (outcome === undefined || (title === undefined && name.includes(':'))) return []
       const cells = Object.keys(columns).map((figure) =>
@@ -36,11 +36,9 @@ export function renderLoads(medians: Medians): string {
       const load = `${title ?? name}${scale === 1 ? '' : ` (× ${scale})`}`
       const result = `${outcome}${detail ? `: ${detail}` : ''}`
       const system = version === undefined ? medians.label(server) : `${server} ${version}`
-      return [[load, `${system}${measuredOn ? ' †' : ''}`, result, ...cells]]
+      return [[load, system, result, ...cells]]
     }),
   )
   const grouped = rows.map((row, i) => (row[0] === rows[i - 1]?.[0] ? row.with(0, '') : row))
-  const runs = new Set(medians.measurements.flatMap(({ figures }) => figures['measuredOn'] ?? []))
-  const kept = runs.size === 0 ? '' : ` Rows with † were measured on ${[...runs].join(' or ')}.`
-  return `${medians.conditions}${kept}\n\n${table([['Load', 'System', 'Outcome', ...Object.values(columns)], ...grouped])}`
+  return `${medians.conditions}\n\n${table([['Load', 'System', 'Outcome', ...Object.values(columns)], ...grouped])}`
 }

@@ -1,8 +1,7 @@
 /** The loads. Each is a generator that runs in a load process, starts in the phase "setup", and yields to begin the next phase. */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { Capability, CreateMode, openAcl } from '@quorate/protocol'
-import { logInAndRevoke } from '../access/access-load.ts'
+import { Capability, CreateMode } from '@quorate/protocol'
 import { type Crowd, inBatches, inFlight, times } from './crowd.ts'
 import { LightClient, sessionTimeoutMs } from './light-client.ts'
 import {
@@ -23,7 +22,7 @@ import {
 export interface Phase {
   readonly name: string
   /** Injected at the start of the phase. */
-  readonly fault?: 'kill leader' | 'kill follower' | 'pause leader'
+  readonly fault?: 'kill leader' | 'kill follower'
 }
 
 export interface Scenario {
@@ -65,26 +64,6 @@ async function setWatches(crowd: Crowd, total: number): Promise<readonly LightCl
   )
   await Promise.all(setting)
   return clients
-}
-
-/** A short session with paths, an ACL and watches that no other has. Every fifth is left to expire. */
-async function visit(client: LightClient, index: number): Promise<void> {
-  const job = `${root}/job-${index}`
-  const acl = [...openAcl, { perms: 1, id: { scheme: 'digest', id: `worker${index}:digest` } }]
-  const requests = [
-    multi(
-      create(job, { flags: CreateMode.container }),
-      create(`${job}/owner`, { ...ephemeral, acl }),
-    ),
-    watchSubtree(job),
-    watchMissing(times(10, (i) => `${job}/result-${i}`)),
-    watchChildren(job),
-    setData(job, randomBytes(4_000)),
-    watchData(job),
-  ]
-  for (const request of requests) if (!(await client.call(request))) break
-  if (index % 5 !== 0) await client.call(closeSession)
-  client.abandon()
 }
 
 async function* endSession(crowd: Crowd, count: number): AsyncGenerator<Phase, void> {
@@ -280,26 +259,6 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       yield { name: 'idle' }
       await elapsed(sessionTimeoutMs + 2_000)
       await untilAllAreServed()
-    },
-  },
-  logins: { title: '10,000 clients log in and are revoked', load: logInAndRevoke },
-  soak: {
-    title: '10 new sessions per second, and an election every 2 minutes',
-    // This load would take hours to reach the default limits of retention.
-    settings: ['snapCount=5000', 'quorate.purgeSizeMb=4', 'quorate.history.maxSizeMb=8'],
-    async *load(crowd) {
-      const periodCount = Math.max(3, Math.round(crowd.plan.minutes / 2))
-      let visitCount = 0
-      for (let period = 1; period <= periodCount; period++) {
-        const end = elapsed((60_000 * crowd.plan.minutes) / periodCount)
-        const timer = setInterval(
-          () => void visit(crowd.client(visitCount), visitCount++),
-          100 / crowd.plan.scale,
-        )
-        yield { name: `period ${period}`, fault: 'pause leader' }
-        await end
-        clearInterval(timer)
-      }
     },
   },
 }

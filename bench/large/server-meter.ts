@@ -12,6 +12,8 @@ export type Reading = Readonly<
   Record<'cpuMs' | 'peakMb' | 'residentMb' | 'diskMb' | 'blockMs' | 'blockCpuMs', number>
 >
 
+const probeIntervalMs = 20
+
 export class ServerMeter implements Disposable {
   readonly bystander: LightClient
   readonly #server: ServerProcess
@@ -22,12 +24,12 @@ export class ServerMeter implements Disposable {
   #largest = { diskMb: 0, blockMs: 0, blockCpuMs: 0 }
   #waitStart: { readonly atMs: number; readonly cpuMs: number } | undefined
 
-  constructor(server: ServerProcess, intervalMs: number) {
+  constructor(server: ServerProcess) {
     this.#server = server
     this.#reportedCpuMs = this.#sampleCpuMs()
     // It cannot move to another server during a pause, so it has the longest timeout allowed.
     this.bystander = new LightClient([server.port], 40_000)
-    void this.#probe(intervalMs)
+    void this.#probe()
   }
 
   read(): Reading {
@@ -45,14 +47,14 @@ export class ServerMeter implements Disposable {
     this.bystander.abandon()
   }
 
-  async #probe(intervalMs: number): Promise<void> {
+  async #probe(): Promise<void> {
     const request = exists('/')
     while (this.bystander.isAlive) {
       this.#waitStart = { cpuMs: this.#sampleCpuMs(), atMs: performance.now() }
       await this.bystander.call(request)
       this.#sampleWait()
       this.#waitStart = undefined
-      await elapsed(intervalMs)
+      await elapsed(probeIntervalMs)
     }
   }
 

@@ -5,7 +5,6 @@ import { setTimeout as elapsed } from 'node:timers/promises'
 import { createAt } from '../../harness/node-calls.ts'
 import { runChecked } from '../../harness/run-program.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
-import { until } from '../../harness/wait.ts'
 import type { Report } from '../runner/record.ts'
 import type { Cluster } from '../servers/cluster.ts'
 import { type CrowdPlan, times } from './crowd.ts'
@@ -71,9 +70,8 @@ export class Trial implements Disposable {
   /** @returns the servers' version */
   async #start(): Promise<string> {
     const cluster = this.#cluster
-    const { name, scale, minutes, limitSeconds } = this.#plan
+    const { name, scale, limitSeconds } = this.#plan
     const { processCount = 1, timeFactor = 1, hasSmallSegments } = scenarios[name]!
-    const isSoak = name === 'soak'
     const library = hasSmallSegments ? join(cluster.directory, 'small-segments.so') : undefined
     const source = join(import.meta.dirname, 'small-segments.c')
     if (library !== undefined) await runChecked(['cc', '-shared', '-fPIC', '-o', library, source])
@@ -84,7 +82,7 @@ export class Trial implements Disposable {
     const version = await cluster.version()
     await createAt(leader, root)
     for (const server of cluster.members) {
-      const meter = this.#resources.use(new ServerMeter(server, isSoak ? 500 : 20))
+      const meter = this.#resources.use(new ServerMeter(server))
       this.#metersByServer.set(server, meter)
       void server.program.exited.then(
         ({ code, signal }) =>
@@ -92,7 +90,7 @@ export class Trial implements Disposable {
           this.#failure.resolve(`a server exited (${signal ?? code})`),
       )
     }
-    const seconds = limitSeconds * timeFactor + (isSoak ? 60 * minutes : 0)
+    const seconds = limitSeconds * timeFactor
     this.#resources.use(
       setTimeout(this.#failure.resolve, 1_000 * seconds, `not done in ${seconds} s`),
     )
@@ -102,7 +100,7 @@ export class Trial implements Disposable {
     errorCountsByName.clear()
 
     const ports = [...new Set([leader, ...cluster.members])].map(({ port }) => port)
-    const plan = { ports, scale: scale / processCount, minutes }
+    const plan = { ports, scale: scale / processCount }
     this.#loads = times(processCount, () => this.#startLoad(plan, library))
     return version
   }
@@ -136,15 +134,6 @@ export class Trial implements Disposable {
   async #inject(fault: Phase['fault']): Promise<void> {
     const leader = await this.#cluster.awaitLeader()
     const followers = this.#cluster.running.filter((server) => server !== leader)
-    if (fault === 'pause leader') {
-      // A restart would hide a leak.
-      await leader.suspend()
-      const states = () => Promise.all(followers.map((server) => server.state()))
-      await until(async () => (await states()).some((it) => it?.mode === 'leader'), {
-        what: 'a new leader',
-      })
-      return leader.resume()
-    }
     const victim = fault === 'kill leader' ? leader : followers[0]!
     this.#metersByServer.get(victim)![Symbol.dispose]()
     this.#metersByServer.delete(victim)

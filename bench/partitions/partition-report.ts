@@ -2,7 +2,7 @@
 import type { Load } from '../load/standard-loads.ts'
 import { type Medians, rounded, table } from '../runner/medians.ts'
 
-export type PartName = 'throughput' | 'slow-disk' | 'move' | 'balancer' | 'simulation'
+export type PartName = 'throughput' | 'slow-disk' | 'move'
 
 export const accessPatterns = {
   unpartitioned: 'Unpartitioned',
@@ -24,38 +24,6 @@ export const partitionTables: Readonly<Record<PartName, (medians: Medians) => st
   throughput: throughputTable,
   'slow-disk': slowDiskTable,
   move: moveTable,
-  balancer: (medians) =>
-    `${medians.conditions}\n\n${figureTable(medians, 'Balancer', 'balance', {
-      groupsBefore: 'Data groups at the start',
-      groupsAfter: 'Data groups at the end',
-      skewBefore: 'Busiest group ÷ mean, at the start',
-      skewAfter: 'Busiest group ÷ mean, at the end',
-      moveCount: 'Units moved',
-      lastMoveSeconds: 'Time until the last move (s)',
-      quietSeconds: 'Time observed after it (s)',
-    })}`,
-  simulation: (medians) =>
-    figureTable(medians, 'Simulation', 'writes', {
-      serverCount: 'Servers',
-      perSecond: 'Writes per simulated second',
-      appliedPerWrite: 'Busiest server: transactions applied per write',
-      messagesPerWrite: 'Busiest server: messages sent to other servers per write',
-      rootPerSecond: 'Root group: transactions per simulated second',
-    }),
-}
-
-function figureTable(
-  medians: Medians,
-  heading: string,
-  name: string,
-  titleByFigure: Readonly<Record<string, string>>,
-): string {
-  const rows = Object.entries(titleByFigure).map(([figure, title]) => ({
-    title,
-    case: name,
-    figure,
-  }))
-  return medians.table(heading, rows)
 }
 
 function throughputTable(medians: Medians): string {
@@ -65,8 +33,11 @@ function throughputTable(medians: Medians): string {
 }
 
 function slowDiskTable(medians: Medians): string {
-  const titles = { perSecond: 'Writes per second', serverCpus: 'Cores used by all servers' }
-  return `${medians.conditions}\n\n${figureTable(medians, 'Slow disks', 'writes', titles)}`
+  const rows = [
+    { title: 'Writes per second', case: 'writes', figure: 'perSecond' },
+    { title: 'Cores used by all servers', case: 'writes', figure: 'serverCpus' },
+  ]
+  return `${medians.conditions}\n\n${medians.table('Slow disks', rows)}`
 }
 
 function moveTable(medians: Medians): string {

@@ -9,7 +9,6 @@ import { PartitionOperator } from './partition-operator.ts'
 /** The options, which bench/README.md describes. */
 export interface Plan extends WarmPlan {
   readonly nodes: number
-  readonly simulatedGroupCounts: readonly number[]
   readonly scratch: string
 }
 
@@ -17,8 +16,8 @@ export type Part = (plan: Plan, reporter: Reporter) => Promise<void>
 
 export interface Setup extends SystemOptions {
   /** The number of data groups. Without it, the ensemble is not partitioned. */
-  readonly groups?: number | 'auto'
-  /** They are created empty. With a fixed number of groups, they are placed in the groups in turn. */
+  readonly groups?: number
+  /** They are created empty. They are placed in the groups in turn. */
   readonly units: readonly string[]
 }
 
@@ -72,12 +71,11 @@ function systemOf(setup: Setup): System {
 /** Also waits until the leaders are spread, because a change of leader would disconnect the load. */
 async function settle(
   operator: PartitionOperator,
-  groupCount: number | 'auto',
+  groupCount: number,
   units: readonly string[],
 ): Promise<void> {
   await operator.untilSettled(({ groups }) => groups[0]!.unitCount === 0)
-  if (groupCount !== 'auto')
-    for (const [i, unit] of units.entries()) await operator.place(unit, 1 + (i % groupCount))
+  for (const [i, unit] of units.entries()) await operator.place(unit, 1 + (i % groupCount))
   await operator.untilSettled(({ groups }) => {
     const counts = groups[0]!.servers.map(
       (server) => groups.filter(({ leaderId }) => leaderId === server).length,

@@ -27,13 +27,11 @@ export function renderLoadTables(
   ]
 }
 
-/** The CPU time of the busiest thread bounds the rate on a machine with many cores. Older results lack it. */
+/** The CPU time of the busiest thread bounds the rate on a machine with many cores. */
 function renderRatios(medians: Medians, chosen: readonly Load[], base: string): readonly string[] {
   const threadRows = loadRows(chosen, 'threadUsPerOperation')
-  if (medians.median(base, threadRows[0]!) === undefined) return []
   const ratios = medians.relativeTo(base)
   return [
-    medians.table('Busiest thread, µs per operation', threadRows),
     ratios.table(`Busiest thread ÷ ${base}`, threadRows, { showsRange: true }),
     ratios.table(`Rate ÷ ${base}`, loadRows(chosen, 'operationsPerSecond'), { showsRange: true }),
   ]

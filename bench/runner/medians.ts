@@ -67,12 +67,13 @@ export class Medians {
     return `${cpuCount} cores (${model}, ${memoryGb} GB, Linux ${linux}, Node ${node.slice(1)})`
   }
 
-  /** A caption with the number of repetitions, the machine, the date and the warm-up. */
+  /** A caption with the number of repetitions, the version, the machine, the date and the warm-up. */
   get conditions(): string {
     const repetitions = Math.max(...this.measurements.map(({ repetition }) => repetition))
     const runs = repetitions === 1 ? 'One run' : `Medians of ${repetitions} runs`
     const place = this.machine === this.#statedMachine ? '' : ` on ${this.machine}`
-    return `${runs}${place}, ${this.environment!.startedAt.slice(0, 10)}. ${this.#warmUpNote}`.trim()
+    const { version, startedAt } = this.environment!
+    return `${runs} of Quorate ${version}${place}, ${startedAt.slice(0, 10)}. ${this.#warmUpNote}`.trim()
   }
 
   get #warmUpNote(): string {

@@ -1,7 +1,8 @@
 /** Runs a benchmark's measurements, saves them as they arrive, and prints the table. */
-import { appendFileSync, existsSync, mkdirSync, renameSync } from 'node:fs'
+import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs'
 import { arch, cpus, platform, release, totalmem } from 'node:os'
 import { dirname, join } from 'node:path'
+import { repositoryRoot } from '../../harness/repository.ts'
 import { Medians } from './medians.ts'
 import type { CommonOptions } from './options.ts'
 import { type Environment, type Figures, type ResultLine, shortcomings } from './results.ts'
@@ -99,9 +100,11 @@ function shortened(figures: Figures): Figures {
 }
 
 function describeEnvironment(): Environment {
+  const manifest = readFileSync(join(repositoryRoot, 'package.json'), 'utf8')
   return {
     type: 'environment',
     startedAt: new Date().toISOString(),
+    version: (JSON.parse(manifest) as { version: string }).version,
     host: `${platform()}-${arch()}-${cpus().length}cpu`,
     cpu: cpus()[0]?.model.trim() ?? 'unknown',
     cpuCount: cpus().length,

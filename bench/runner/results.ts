@@ -8,6 +8,8 @@ export interface Environment {
   readonly type: 'environment'
   /** ISO 8601, UTC. */
   readonly startedAt: string
+  /** The version of Quorate that was measured. Between releases it ends in `-dev`. */
+  readonly version: string
   readonly host: string
   readonly cpu: string
   readonly cpuCount: number

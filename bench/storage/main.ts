@@ -1,15 +1,14 @@
-/** Measures both storage modes beside Apache ZooKeeper, etcd and Valkey. bench/README.md describes the parts. */
+/** Measures both storage modes beside Apache ZooKeeper and etcd. bench/README.md describes the parts. */
 import { count, counts, parseOptions, someOf } from '../runner/options.ts'
 import { recordParts } from '../runner/record.ts'
 import { warmOptions } from '../runner/warm-comparison.ts'
 import { javaOptions } from '../servers/systems.ts'
 import { limit } from './limit.ts'
-import { cached, durable } from './rates.ts'
+import { cached } from './rates.ts'
 import { restart } from './restart.ts'
-import { snapshot } from './snapshot.ts'
 import { type PartName, storageTables } from './storage-report.ts'
 
-const parts = { cached, durable, limit, restart, snapshot }
+const parts = { cached, limit, restart }
 const options = parseOptions({
   only: someOf(Object.keys(parts) as PartName[]),
   nodes: counts([1_000_000, 10_000_000]),
@@ -22,7 +21,6 @@ const options = parseOptions({
   ...warmOptions,
   ...javaOptions,
   etcd: 'etcd',
-  valkey: '',
 })
 const plan = { ...options, treeMb: options.treeMb || 4 * options.limitMb }
 await recordParts(options, { folderPrefix: 'storage', tables: storageTables }, (name, reporter) =>

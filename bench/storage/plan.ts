@@ -13,8 +13,6 @@ export interface Plan extends JavaOptions, WarmPlan {
   readonly keys: number
   readonly scratch: string
   readonly etcd: string
-  /** The directory of Valkey's programs; empty for the PATH. */
-  readonly valkey: string
 }
 
 export type Part = (plan: Plan, reporter: Reporter) => Promise<void>

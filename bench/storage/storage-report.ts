@@ -1,18 +1,12 @@
 /** The tables of the storage benchmark, one for each part. */
 import { type Medians, ratio, rounded, type Row, table } from '../runner/medians.ts'
 
-export type PartName = 'restart' | 'limit' | 'cached' | 'durable' | 'snapshot'
+export type PartName = 'restart' | 'limit' | 'cached'
 
 export const storageTables: Readonly<Record<PartName, (medians: Medians) => string>> = {
   restart: renderRestart,
   limit: renderLimit,
-  cached: (medians) =>
-    renderRates(
-      medians,
-      `Operations per second, ${count(medians.median('RocksDB', { case: 'version', figure: 'keyCount' }))} keys`,
-    ),
-  durable: (medians) => renderRates(medians, 'Durable writes per second'),
-  snapshot: renderSnapshot,
+  cached: renderCached,
 }
 
 function renderRestart(medians: Medians): string {
@@ -82,22 +76,9 @@ function renderLimit(medians: Medians): string {
   ])
 }
 
-function renderSnapshot(medians: Medians): string {
-  const values = (figure: string) =>
-    medians.servers.map((server) => medians.median(server, { case: 'writes', figure }))
-  const row = (title: string, figure: string): Row => {
-    const [without, during] = values(figure)
-    return [title, ...[without, during, ratio(during, without)].map(rounded)]
-  }
-  return captioned(medians.conditions, [
-    [`Writes, 50 × 1, ${count(values('nodeCount')[0])} znodes`, ...medians.servers, 'Ratio'],
-    row('p99 latency (ms)', 'p99Ms'),
-    row('Writes per second', 'perSecond'),
-    row('Longest snapshot (s)', 'snapshotSeconds'),
-  ])
-}
-
-function renderRates(medians: Medians, heading: string): string {
+function renderCached(medians: Medians): string {
+  const keyCount = medians.median('RocksDB', { case: 'version', figure: 'keyCount' })
+  const heading = `Operations per second, ${count(keyCount)} keys`
   const rate = (server: string, name: string) =>
     medians.median(server, { case: name, figure: 'perSecond' })
   return captioned(medians.conditions, [

@@ -12,7 +12,10 @@ import { CheckRound, type RoundParts } from './check-round.ts'
 import { StoreScan } from './store-scan.ts'
 import { VerifiedFiles } from './verified-files.ts'
 
-export interface FileCheckParts extends Omit<RoundParts, 'pacer' | 'verified' | 'signal' | 'store'> {
+export interface FileCheckParts extends Omit<
+  RoundParts,
+  'pacer' | 'verified' | 'signal' | 'store'
+> {
   readonly config: ServerConfig
   readonly machine: Machine
   readonly meters: ServerMeters
