@@ -36,7 +36,7 @@ test(
 )
 
 test(
-  'three injected bugs are each reported once, without values or identities',
+  'three mutants are each reported once, without values or identities',
   { timeout },
   async () => {
     await using zk = new ZooKeeper(ensemble.connectString)

@@ -1,4 +1,4 @@
-/** Reports which random mutants the tests and seeds notice. docs/internals/planted-faults.md explains the options. */
+/** Reports which random mutants the tests and seeds notice. docs/internals/mutants.md explains the options. */
 import { createHash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'

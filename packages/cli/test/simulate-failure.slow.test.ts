@@ -1,21 +1,21 @@
-/** What `quorate simulate` says of a seed that finds something. The server that it finds it in has a fault planted. */
+/** The report of `quorate simulate` for a seed that fails. A mutant causes the failure. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { argumentsOf, type RunRequest } from '@quorate/simulator'
-import { faultVariable } from '../../simulator/test/planted/fault-variable.ts'
+import { mutantVariable } from '../../simulator/test/mutants/mutant-variable.ts'
 import { simulateSyntax } from '../src/simulate/simulate-command.ts'
 import { parse } from './tool-run.ts'
 
-const hook = new URL('../../simulator/test/planted/planting-hook.ts', import.meta.url)
+const hook = new URL('../../simulator/test/mutants/loader-hook.ts', import.meta.url)
 const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 
 function simulate(
   args: readonly string[],
 ): Promise<{ readonly code: unknown; readonly lines: readonly string[] }> {
   const words = ['--conditions=source', '--no-warnings', '--import', hook.href, main, 'simulate']
-  const env = { ...process.env, [faultVariable]: 'minority-commits' }
+  const env = { ...process.env, [mutantVariable]: 'minority-commits' }
   const options = { env, maxBuffer: 2 ** 26, timeout: 300_000 }
   return new Promise((resolve) => {
     execFile(process.execPath, [...words, ...args], options, (error, stdout) => {

@@ -238,7 +238,7 @@ test('a learner tells its leader whether its files are damaged', () => {
     const fixture = new RoleFixture({ disk: inEpoch1 })
     fixture.history.needsSnapshot = isDamaged
     const [{ data }] = fixture.learn().sent(PacketType.followerInfo)
-    const { capabilities = 0 } = decodeLearnerInfo(data, 0, data.length)
+    const { capabilities = 0 } = decodeLearnerInfo(data, 0, data.length)!
     assert.equal((capabilities & needsRepair) !== 0, isDamaged)
   }
 })

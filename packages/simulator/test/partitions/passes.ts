@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after } from 'node:test'
 import { reportRun, type SimulationResult } from '@quorate/simulator'
-import { type SearchRequest, SeedProcess } from '../planted/seed-search.ts'
+import { type SearchRequest, SeedProcess } from '../mutants/seed-search.ts'
 
 /** Starts a child process for the calling test file. @returns a function that fails unless a run passes */
 export function useSeedProcess(): (

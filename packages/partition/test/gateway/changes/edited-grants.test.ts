@@ -40,7 +40,7 @@ function readDuringEdit(paths: readonly string[]) {
   const client = bed.connect({ capabilities: Capability.subtreeHistory })
   const payload = encode(subtreePage, emptySubtreePage(ChangeStatus.ok))
   const outcome = { ok: true, value: { departed: [], groups: [] }, payload } as const
-  bed.groups.outcomes.readSubtreeHistory = [outcome, outcome]
+  bed.groups.outcomes['readSubtreeHistory'] = [outcome, outcome]
   bed.withhold(1)
   const request = { path: '/t/a', group: 1, before: null, sinceMs: 0 }
   client.send(OpCode.getSubtreeHistory, encode(subtreeHistoryRequest, request))

@@ -1,0 +1,143 @@
+/** What the recipes make of barriers, nodes that are kept, shares, configurations and several locks. */
+import type { Mutant } from '../mutant.ts'
+
+const barrierMutants: readonly Mutant[] = [
+  {
+    name: 'barrier-left-alone',
+    explanation: 'A member leaves a double barrier without waiting for the others.',
+    edits: [
+      {
+        file: 'recipes/src/barrier/double-barrier.ts',
+        original: 'await this.#untilAllLeft(member, limit)',
+        replacement: 'await limit.join(member.remove())',
+      },
+    ],
+  },
+  {
+    name: 'barrier-holds-nobody',
+    explanation: 'A process that waits for a barrier continues whether or not the barrier is set.',
+    edits: [
+      {
+        file: 'recipes/src/barrier/barrier.ts',
+        original: '    await untilDeleted(this.#client, this.path, limit)\n',
+        replacement: '    await this.#client.exists(this.path, limit.call)\n',
+      },
+    ],
+  },
+]
+
+const firingMutants: readonly Mutant[] = [
+  {
+    name: 'firing-claimed-blindly',
+    explanation: 'The claim of a firing overwrites a claim that another process has just made.',
+    edits: [
+      {
+        file: 'recipes/src/firing/firing-node.ts',
+        original: '{ version: found.version, ...limit.call }',
+        replacement: 'limit.call',
+      },
+    ],
+  },
+  {
+    name: 'firing-run-by-all',
+    explanation: 'A process runs a firing although the claim in the record is not its own.',
+    edits: [
+      {
+        file: 'recipes/src/firing/once-per-firing.ts',
+        original: 'return firings.some((it) => it.claim === claim)',
+        replacement: 'return firings.some((it) => it.key === key)',
+      },
+    ],
+  },
+]
+
+const nodeMutants: readonly Mutant[] = [
+  {
+    name: 'closed-node-stays',
+    explanation: 'A closed persistent node remains until its session ends.',
+    edits: [
+      {
+        file: 'recipes/src/node/persistent-node.ts',
+        original: 'await removeNodeIf(this.#zk, this.path, (stat) => this.#isOurs(stat))',
+        replacement: 'await this.#keeping',
+      },
+    ],
+  },
+]
+
+const shareMutants: readonly Mutant[] = [
+  {
+    name: 'shares-without-locks',
+    explanation: 'Members take their shares of the items without locking them.',
+    edits: [
+      {
+        file: 'recipes/src/group/set-partitioner.ts',
+        original: 'if (await this.#lock(items, share, limit)) return',
+        replacement: 'return',
+      },
+    ],
+  },
+  {
+    name: 'shares-given-back-early',
+    explanation:
+      'A share is released when the membership changes, while its owner is still working on it.',
+    edits: [
+      {
+        file: 'recipes/src/group/set-partitioner.ts',
+        original:
+          "this.#share?.abort(new Error('The members have changed. Request the next share.'))",
+        replacement:
+          "this.#share?.abort(new Error('The members have changed. Request the next share.'))\n        void this.#release()",
+      },
+    ],
+  },
+]
+
+const configMutants: readonly Mutant[] = [
+  {
+    name: 'version-left-out',
+    explanation: 'A configuration version is written but not added to the history.',
+    edits: [
+      {
+        file: 'recipes/src/config/config.ts',
+        original: 'transaction.create(this.#versionPath(present.version + 1), bytes, { acl })',
+        replacement: '',
+      },
+    ],
+  },
+  {
+    name: 'config-falls-back',
+    explanation: 'An invalid value makes a configuration revert to its first value.',
+    edits: [
+      {
+        file: 'recipes/src/config/config.ts',
+        original: 'this.#last = change.node',
+        replacement: 'this.#last ??= change.node',
+      },
+    ],
+  },
+]
+
+const multiLockFault: Mutant = {
+  name: 'multi-lock-keeps-some',
+  explanation:
+    'A multi-lock that cannot acquire all of its locks keeps those that it has acquired.',
+  hasRecipes: true,
+  edits: [
+    {
+      file: 'recipes/src/lock/multi-lock.ts',
+      original: 'releaseAll(taken).catch(() => {})',
+      replacement: '',
+    },
+  ],
+}
+
+export const memberMutants: readonly Mutant[] = [
+  ...[...barrierMutants, ...firingMutants, ...nodeMutants, ...shareMutants, ...configMutants].map(
+    (mutant) => ({
+      ...mutant,
+      hasMembers: true,
+    }),
+  ),
+  multiLockFault,
+]
