@@ -1,6 +1,6 @@
 /** Damages the files of a server, as a failing disk or a careless operator would. */
 import { type DataFile, listLogs, listSnapshots, versionDirectory } from '@quorate/log'
-import { repairNoteName } from '@quorate/log/internal'
+import { backupRecordName, repairNoteName } from '@quorate/log/internal'
 import { counterOf } from '@quorate/protocol'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
@@ -63,6 +63,8 @@ export function damageFiles(
     for (const each of lost) disk.uninstall(each)
     return lost.join(', ')
   }
+  // It has no checksum, so no server could detect a flip that leaves it valid.
+  if (kind === 'disk.bit-flip' && path.endsWith(`/${backupRecordName}`)) return undefined
   const bytes = disk.contents(path)!
   const length = bytes.findLastIndex((byte) => byte !== 0) + 1
   if (length === 0) return undefined
