@@ -30,7 +30,9 @@ export function dataGroupHealthOf(
 ): GroupHealth {
   if (status === undefined) return { id, voters: hosts, inSync: [] }
   const { voters, caughtUp } = status
-  const leaving = change?.add === undefined ? change?.remove : undefined
+  // A replica that is being replaced stays until its successor votes.
+  const awaitsSuccessor = change?.add !== undefined && !voters.includes(change.add)
+  const leaving = awaitsSuccessor ? undefined : change?.remove
   return {
     id,
     voters,

@@ -65,4 +65,6 @@ test('a removal counts as soon as it is recorded, although the last status is ol
   assert.equal(tolerance({ change: { remove: 3 } }), 0)
   assert.equal(tolerance({ hosts: [1, 2] }), 0)
   assert.equal(tolerance({ hosts: [1, 2, 3, 4], change: { add: 4, remove: 3 } }), 1)
+  // A group of two has three voters in the middle of a replacement.
+  assert.equal(tolerance({ change: { add: 1, remove: 2 } }), 0)
 })
