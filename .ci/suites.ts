@@ -43,6 +43,7 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
   always: (draw) => [
     ['api-report', 15, 'light', { command: 'npm run -s generate -- --api --check' }],
     ['released/api', 75, 'light', interop('releases/api/*')],
+    ['released/version', 3, 'light', interop('releases/version')],
     // The latest release was itself compared with the earlier ones.
     ['released/types', 30, 'light', interopPart('releases/types', `types of ${versions.at(-1)} |built declarations`)],
     ['released/data', 180, 'heavy', { ...interop('releases/data/*'), command: "node scripts/run-tests.ts --jobs 2 'interop/releases/data/*.test.ts'" }],
@@ -161,7 +162,7 @@ const interopRows = (): readonly Row[] => [
   ['interop/packages', 265, 'light', interop('install/{client-package,windows}')],
   ['interop/partitions', 325, 'light', interop('partitions/*')],
   ['interop/recipes', 295, 'light', interop('recipes/*')],
-  ['interop/releases', 260, 'heavy', interop('releases/*')],
+  ['interop/releases', 260, 'heavy', interop('releases/!(version)')],
   ['interop/scaling', 80, 'heavy', interop('scaling/*')],
   ['interop/security', 220, 'light', interop('security/!(client-tls)')],
   ['interop/services', 60, 'light', interop('services/*')],

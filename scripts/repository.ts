@@ -59,3 +59,8 @@ export function manifestOf(name: string): Manifest {
     manifestByName.set(name, JSON.parse(readText(`packages/${name}/package.json`)) as Manifest)
   return manifestByName.get(name)!
 }
+
+/** The version of the root package, which every package shares. */
+export function currentVersion(): string {
+  return (JSON.parse(readText('package.json')) as Manifest).version
+}

@@ -60,7 +60,7 @@ export function quorate(
 ): System {
   const program = join(options.checkout ?? repositoryRoot, 'packages/cli/bin/quorate')
   const command = [process.execPath, program, 'server']
-  return zooKeeperCompatible(name, command, /quorate-([\d.]+\d)/, options)
+  return zooKeeperCompatible(name, command, /quorate-([\d.]+\d(?:-dev)?)/, options)
 }
 
 /** Quorate with its admin server, which a transfer of the leadership needs. */

@@ -304,7 +304,8 @@ describe('under an alias', () => {
 
 function parentChart(chart: string, aliases: readonly string[]): string {
   const directory = scratchDirectory('parent-chart')
-  const dependencies = aliases.map((alias) => ({ name: 'quorate', version: '*', alias }))
+  // Unlike `*`, this range includes a development version.
+  const dependencies = aliases.map((alias) => ({ name: 'quorate', version: '>=0.0.0-0', alias }))
   const metadata = { apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies }
   writeFileSync(join(directory, 'Chart.yaml'), JSON.stringify(metadata))
   cpSync(chart, join(directory, 'charts', 'quorate'), { recursive: true })

@@ -24,10 +24,12 @@ if (!/^\d+\.\d+\.\d+$/.test(version) || rest.length > 0)
   refuse('Usage: npm run interop -- record-release VERSION')
 if (version in commitsByVersion) refuse(`${version} is already recorded. A record never changes.`)
 if (version !== manifest.version)
-  refuse(`package.json has the version ${manifest.version}. Set it to ${version} and commit first.`)
-if ((await git('status', '--porcelain', '--', 'packages', 'package.json')) !== '')
   refuse(
-    'The packages have uncommitted changes. Commit them first, because the record names the commit.',
+    `package.json has the version ${manifest.version}. Run "npm run set-version -- ${version}", and commit first.`,
+  )
+if ((await git('status', '--porcelain', '--', 'packages', 'deploy', 'package.json')) !== '')
+  refuse(
+    'The packages or deploy/ have uncommitted changes. Commit them first, because the record names the commit.',
   )
 
 const commit = await git('rev-parse', '--short=8', 'HEAD')

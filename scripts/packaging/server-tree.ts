@@ -13,7 +13,7 @@ import { bindToOlderLibrary } from './rocksdb-addon.ts'
 
 export interface Release {
   readonly tree: string
-  /** Ends with `-REVISION` in a rebuild. */
+  /** As in package.json, followed by `-REVISION` in a rebuild. */
   readonly version: string
   readonly arch: string
 }

@@ -12,6 +12,9 @@ let manPage: string | undefined
 const scriptOf = (name: string): string =>
   readText('deploy/package/prelude.sh') + readText(`deploy/package/${name}`)
 
+/** dpkg and RPM order `1.0.0~dev` before `1.0.0`, but `1.0.0-dev` after it. File names keep the hyphen, as in every other format. */
+const withTilde = (version: string): string => version.replace('-dev', '~dev')
+
 /** @returns a directory with the files that both packages install */
 function installedFiles({ tree }: Release, zshDirectory: string): string {
   const root = join(workDirectory(), 'root')
@@ -52,7 +55,7 @@ export function buildRpm(release: Release): string {
     (_, name: string) => scriptOf(name).replaceAll('%', '%%'),
   )
   writeFileSync(`${root}.spec`, spec)
-  const [version, ...revision] = release.version.split('-')
+  const [version = '', ...revision] = release.version.split(/-(?=\d)/)
   const number = [1, ...revision].join('.')
   const machine = release.arch === 'x64' ? 'x86_64' : 'aarch64'
   const file = `quorate-${version}-${number}.${machine}.rpm`
@@ -60,7 +63,7 @@ export function buildRpm(release: Release): string {
     ...['_topdir', '_rpmdir', '_tmppath'].map((name) => `${name} ${dirname(root)}`),
     `_rpmfilename ${file}`,
     `quorate_root ${root}`,
-    `quorate_version ${version}`,
+    `quorate_version ${withTilde(version)}`,
     `quorate_release ${number}`,
   ].map((it) => `--define=${it}`)
   run('rpmbuild', ['-bb', '--nodeps', `--target=${machine}-linux`, ...macros, `${root}.spec`])
@@ -83,7 +86,7 @@ export function buildDebianPackage(release: Release): string {
     sizeKb += Math.ceil(bytes.length / 1024)
   }
   const architecture = arch.replace('x64', 'amd64')
-  const fields = `Version: ${version}\nArchitecture: ${architecture}\nInstalled-Size: ${sizeKb}\n`
+  const fields = `Version: ${withTilde(version)}\nArchitecture: ${architecture}\nInstalled-Size: ${sizeKb}\n`
   writeFileSync(place('DEBIAN/control'), readText('deploy/package/control') + fields)
   writeFileSync(place('DEBIAN/md5sums'), sums)
   writeFileSync(place('DEBIAN/conffiles'), '/etc/quorate/zoo_sample.cfg\n')

@@ -42,6 +42,6 @@ it('has the commit of the build, and a date even in a bundle that does not know 
   assert.notEqual(module.exports.serverVersion, serverVersion)
   assert.match(
     module.exports.serverVersion(),
-    /^3\.9\.7-quorate-[\d.]+-0123456789ab, built on \d{4}-\d\d-\d\d \d\d:\d\d UTC$/,
+    /^3\.9\.7-quorate-[\d.]+(?:-dev)?-0123456789ab, built on \d{4}-\d\d-\d\d \d\d:\d\d UTC$/,
   )
 })
