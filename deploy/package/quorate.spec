@@ -19,13 +19,15 @@ Summary: ZooKeeper-compatible coordination service
 License: Apache-2.0
 # A scan would require the system's Node.js, and offer the addons to other packages.
 AutoReqProv: no
-Requires: libc.so.6(GLIBC_2.34)(64bit), libstdc++.so.6(GLIBCXX_3.4.29)(64bit), libgcc_s.so.1()(64bit)
+# These are RHEL 8's libraries. Only the optional RocksDB addon needs later ones, and a server that cannot load it says so.
+Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6(GLIBCXX_3.4.25)(64bit), libgcc_s.so.1()(64bit)
 Requires: bash, coreutils, findutils, grep, /usr/sbin/useradd
 Suggests: krb5-libs
 
 %description
 This package has the server, its web console and the quorate command. It
 includes its own Node.js, and never starts or restarts the server.
+RocksDB storage needs glibc 2.34 and the libstdc++ of GCC 11, as in RHEL 9.
 
 %install
 mkdir -p "$RPM_BUILD_ROOT"

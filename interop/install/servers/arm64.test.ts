@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import { scratchDirectory } from '../../../harness/scratch.ts'
-import { assertServes, oldestLoader, useLoader } from './other-libraries.ts'
+import { assertServes, rhel9Loader, useLoader } from './other-libraries.ts'
 import { assertLibraries, assertSameFiles, debianRoot, dist, shell, version } from './releases.ts'
 
 const directory = scratchDirectory('arm64')
@@ -43,6 +43,6 @@ it("serves from RocksDB and loads Kerberos with Debian's libraries", async () =>
 })
 
 it('serves from RocksDB with glibc 2.34 and the libstdc++ of GCC 11', async () => {
-  await useLoader(tree, `${emulator} ${await oldestLoader('linux-aarch64')}`)
+  await useLoader(tree, `${emulator} ${await rhel9Loader('linux-aarch64')}`)
   assert.match(await assertServes(tree), /oldest-\w+\/lib\/libstdc/)
 })

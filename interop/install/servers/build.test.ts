@@ -1,6 +1,6 @@
 /** What `npm run dist` writes, and what it refuses. */
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import { build } from 'esbuild'
@@ -8,7 +8,7 @@ import { repositoryRoot } from '../../../harness/repository.ts'
 import { scratchDirectory } from '../../../harness/scratch.ts'
 import { allSyntaxes } from '../../../scripts/generate-command-line.ts'
 import { installNode } from '../user-project.ts'
-import { assertServes, oldestLoader, useLoader } from './other-libraries.ts'
+import { assertServes, rhel8Loader, rhel9Loader, useLoader } from './other-libraries.ts'
 import { assertLibraries, assertSameFiles, dist, shell, version } from './releases.ts'
 
 const directory = scratchDirectory('packages')
@@ -62,12 +62,25 @@ it('puts the same tree, alert rules, dashboard and man page in both packages', a
 it("serves from RocksDB with glibc 2.34 and the libstdc++ of GCC 11, where npm's addon does not load", async () => {
   const copy = join(directory, 'copy')
   await run(`cp -al ${tree} ${copy}`)
-  await useLoader(copy, await oldestLoader('linux-64'))
+  await useLoader(copy, await rhel9Loader('linux-64'))
   assert.match(
     await run(`copy/runtime/node -e 'require("${addon}")'`, 1),
     /GLIBCXX_3\.4\.30' not found/,
   )
   assert.doesNotMatch(await assertServes(copy), / \/(?:usr\/)?lib\S*\.so/)
+})
+
+it('serves from memory with glibc 2.28 and the libstdc++ of GCC 8, and says what RocksDB needs', async () => {
+  const copy = join(directory, 'rhel8')
+  await run(`cp -al ${tree} ${copy}`)
+  await useLoader(copy, await rhel8Loader())
+  assert.doesNotMatch(await assertServes(copy, 'memory'), / \/(?:usr\/)?lib\S*\.so/)
+  const server = 'rhel8/bin/quorate server --set dataDir=$PWD/data --set quorate.storage=rocksdb'
+  for (const flag of ['--check', ''])
+    assert.match(
+      await run(`timeout 60 unshare --net ${server} ${flag}`, 2),
+      /RocksDB storage .* needs glibc 2\.34 and the libstdc\+\+ of GCC 11/,
+    )
 })
 
 it('refuses an addon that needs another symbol of GCC 12', async () => {
@@ -129,7 +142,8 @@ it('ships a patched Node.js under a later version, unless it is foreign or too l
     sed -i 's/define NODE_PATCH_VERSION .*/define NODE_PATCH_VERSION 99/' patched/include/node/node_version.h`)
   const rebuild = `${dist} --node patched --revision 1 --format deb --out rebuilt --arch`
   await run(`${rebuild} x64; dpkg-deb --extract rebuilt/*.deb deb; cmp patched/bin/node deb/usr/lib/quorate/package/runtime/node
-    dpkg --compare-versions $(dpkg-deb --field rebuilt/*.deb Version) gt ${version}; grep 'node.js:.*99:' rebuilt/*.json`)
+    dpkg --compare-versions $(dpkg-deb --field rebuilt/*.deb Version) gt $(dpkg-deb --field release/*.deb Version)
+    grep 'node.js:.*99:' rebuilt/*.json`)
   assert.match(await run(`${rebuild} arm64`, 1), /DIST_NODE_UNUSABLE/)
   assert.match(
     await run(`head -c 20M /dev/urandom >> patched/bin/node; ${rebuild} x64`, 1),
@@ -141,6 +155,30 @@ it('gives a rebuilt RPM a later version', async () => {
   await run(`${dist} --arch x64 --node tiny --revision 1 --format rpm --out revised`)
   const [later, earlier] = (await run("rpm -qp --qf '%{EVR} ' {revised,release}/*.rpm")).split(' ')
   assert.equal(await run(`rpm --eval '%[v"${later}" > v"${earlier}"]'`), '1\n')
+})
+
+it('orders a development version and its rebuild after the previous release and before the next', async () => {
+  // This must be a file, because the build passes Node's options, such as -e, on to the program that prints the man page.
+  writeFileSync(
+    join(directory, 'versions.mjs'),
+    `import { execFileSync } from 'node:child_process'
+    import { buildDebianPackage, buildRpm } from '${repositoryRoot}/scripts/packaging/system-packages.ts'
+    for (const version of ['0.8.0', '0.9.0-dev', '0.9.0-dev-1', '0.9.0']) {
+      const release = { tree: 'small', version, arch: 'x64' }
+      const deb = execFileSync('dpkg-deb', ['--field', buildDebianPackage(release), 'Version'])
+      const rpm = execFileSync('rpm', ['-qp', '--qf', '%{EVR}', buildRpm(release)])
+      console.log(String(deb).trim(), String(rpm))
+    }`,
+  )
+  const output = await run(`mkdir small; cp -r ${tree}/{share,*LICENSE*} small
+    SOURCE_DATE_EPOCH=1 node versions.mjs`)
+  const versions = output.split('\n', 4).map((pair) => pair.split(' '))
+  assert.deepEqual(versions[1], ['0.9.0~dev', '0.9.0~dev-1'])
+  for (const [index, [deb, rpm]] of versions.slice(1).entries()) {
+    const [earlierDeb, earlierRpm] = versions[index]!
+    await run(`dpkg --compare-versions ${earlierDeb} lt ${deb}`)
+    assert.equal(await run(`rpm --eval '%[v"${earlierRpm}" < v"${rpm}"]'`), '1\n')
+  }
 })
 
 it('refuses a package that does not match its locked hash', async () => {

@@ -22,14 +22,43 @@ const gcc11ByPlatform = {
 }
 
 /** AlmaLinux 9's glibc 2.34, from conda-forge, and the libstdc++ of GCC 11. @returns the command that starts a program with them */
-export async function oldestLoader(platform: keyof typeof gcc11ByPlatform): Promise<string> {
+export function rhel9Loader(platform: keyof typeof gcc11ByPlatform): Promise<string> {
+  return loaderOf({
+    platform,
+    glibc: '2.34',
+    lacks: 'GLIBCXX_3.4.30',
+    ...gcc11ByPlatform[platform],
+  })
+}
+
+/** The same for x64 with glibc 2.28 and the libstdc++ of GCC 8. */
+export function rhel8Loader(): Promise<string> {
+  return loaderOf({
+    ...gcc11ByPlatform['linux-64'],
+    platform: 'linux-64',
+    glibc: '2.28',
+    packages: 'libstdcxx-ng=8.5 libgcc-ng=8.5',
+    lacks: 'GLIBCXX_3.4.26',
+  })
+}
+
+interface Libraries {
+  readonly platform: string
+  readonly glibc: string
+  /** The packages of conda-forge with GCC's libraries, and the script that puts libstdc++ in lib/. */
+  readonly packages: string
+  readonly script: string
+  /** The first symbol version of the next GCC. */
+  readonly lacks: string
+}
+
+async function loaderOf({ platform, glibc, packages, script, lacks }: Libraries): Promise<string> {
   const directory = scratchDirectory('oldest')
-  const { packages, script } = gcc11ByPlatform[platform]
   await shell(
     `micromamba create -y -r '${repositoryRoot}/node_modules/.cache/mamba' -p $PWD/env --override-channels -c conda-forge --no-deps \
-      --platform ${platform} sysroot_${platform}=2.34 ${packages}
+      --platform ${platform} sysroot_${platform}=${glibc} ${packages}
     cp -a env/*/sysroot/lib64/ lib; cp -L env/lib/libgcc_s.so.1 lib; ${script}
-    if grep GLIBCXX_3.4.30 lib/libstdc++.so.6; then exit 1; fi`,
+    if grep ${lacks} lib/libstdc++.so.6; then exit 1; fi`,
     directory,
   )
   return `${directory}/lib/ld-linux-*.so.? --library-path ${directory}/lib`
@@ -43,12 +72,15 @@ export async function useLoader(tree: string, loader: string): Promise<void> {
   writeFileSync(join(tree, 'runtime/node'), script, { mode: 0o755 })
 }
 
-/** Checks TLS, the console and every addon, and that RocksDB keeps a write through kill -9. @returns the server's memory map */
-export async function assertServes(tree: string): Promise<string> {
+/** Checks TLS, the console and the addons, and that the storage keeps a write through kill -9. @returns the server's memory map */
+export async function assertServes(
+  tree: string,
+  storage: 'memory' | 'rocksdb' = 'rocksdb',
+): Promise<string> {
   const script = `ip link set lo up; PATH=${tree}/bin:$PATH
     (cd ${tree}; runtime/node -e 'require("fs-native-extensions"); require("koffi")')
     quorate certificates localhost --out $PWD/tls
-    printf '%s\n' dataDir=$PWD/data quorate.storage=rocksdb admin.forceHttps=true | cat - tls/server-localhost.cfg > zoo.cfg
+    printf '%s\n' dataDir=$PWD/data quorate.storage=${storage} admin.forceHttps=true | cat - tls/server-localhost.cfg > zoo.cfg
     export QUORATE_SERVERS=localhost:2281 QUORATE_TLS_CA=tls/ca.pem QUORATE_TLS_CERT=tls/client-admin.pem
     get() { curl -fs --noproxy '*' --cacert tls/ca.pem https://localhost:8080/$1; }
     start() { quorate server zoo.cfg >&2 & until get readyz; do kill -0 $!; sleep 1; done; }
@@ -61,5 +93,7 @@ export async function assertServes(tree: string): Promise<string> {
     directory,
   )
   assert.match(output, /^kept.*<title>/ms)
-  return shell('grep -q rocksdb-js.node maps; cat maps', directory)
+  const maps = await shell('cat maps', directory)
+  assert.equal(maps.includes('rocksdb-js.node'), storage === 'rocksdb')
+  return maps
 }

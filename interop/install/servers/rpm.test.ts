@@ -16,11 +16,11 @@ async function buildStandIn(name: string, number: number, rest: string): Promise
   await shell(`rpmbuild -bb -D "_topdir $PWD" -D '_rpmfilename ${name}.rpm' spec`, home)
 }
 
-// Debian's RPM database is empty. This stands in for the packages of RHEL 9.
+// Debian's RPM database is empty. This stands in for the packages of RHEL 8.
 await buildStandIn(
   'system',
-  9,
-  `Provides: libc.so.6(GLIBC_2.34)(64bit) libstdc++.so.6(GLIBCXX_3.4.29)(64bit) libgcc_s.so.1()(64bit)
+  8,
+  `Provides: libc.so.6(GLIBC_2.28)(64bit) libstdc++.so.6(GLIBCXX_3.4.25)(64bit) libgcc_s.so.1()(64bit)
 Provides: /bin/sh /usr/sbin/useradd bash coreutils findutils grep\n%description\n%files`,
 )
 // A later release with the same scripts, another sample and no other file in common.
@@ -48,7 +48,7 @@ before(async () => {
 after(() => machines.stop())
 
 it('is refused by a system without the libraries', async () => {
-  assert.match(await run(install, 1), /GLIBC_2\.34.* is needed/)
+  assert.match(await run(install, 1), /GLIBC_2\.28.* is needed/)
 })
 
 it('installs a user and a unit, and starts nothing', async () => {
@@ -64,6 +64,10 @@ it('runs a server with RocksDB under systemd', async () => {
     systemctl enable --now quorate; quorate create /app kept; grep rocksdb-js /proc/$(${mainPid})/maps`)
 })
 
+it("shows with the reference's command whether the server runs the package's Node.js", async () => {
+  assert.equal(await run(reference('rpm --verify')), 'current\n')
+})
+
 it('keeps the running server, its files and edited configuration through an upgrade', async () => {
   const state = `${mainPid}; systemctl is-enabled quorate; cat /etc/quorate/*.cfg`
   const earlier = await run(state)
@@ -72,6 +76,7 @@ it('keeps the running server, its files and edited configuration through an upgr
     /keeps its version.*^upgraded$/ms,
   )
   assert.equal(await run(state), earlier)
+  assert.equal(await run(reference('rpm --verify'), 1), '')
   assert.match(await run('curl -fsS http://127.0.0.1:8080/'), /<title>/)
 })
 
