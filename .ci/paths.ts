@@ -206,13 +206,15 @@ const table: Readonly<Record<string, Paths>> = {
   'long/package-upgrade': ['deploy/package', 'deploy/systemd', 'docs/operations/upgrade.md'],
   'long/partitions': [simulation, source('partition')],
   'long/probes': simulation,
+  'long/publish-containers': [chart, 'scripts/packaging', 'scripts/publishing'],
+  'long/publish-npm': [tarballs, 'scripts/application-package.ts', 'scripts/publishing'],
   'long/rpm': packaging,
   'long/runbooks': [maintenance, source('cli', 'recover'), source('data-tools', 'convert recover'), 'docs/operations', 'docs/security'],
   'long/service': [source('cli', 'debug server'), source('config', 'sources'), 'deploy/package', 'deploy/systemd'],
   'long/soak': [],
   'long/stores': [simulation, stores],
   'long/upgrade': [source('protocol', 'peer txn'), source('replica', 'change-streams/peers')],
-  'long/workflow': '.github/workflows',
+  'long/workflow': ['.github/workflows', 'scripts/publishing'],
 }
 
 function flattened(paths: Paths): readonly string[] {

@@ -24,6 +24,7 @@ export type Need =
   | 'clickhouse'
   | 'packaging'
   | 'actionlint'
+  | 'registry'
   | 'acceptance'
 
 export interface Check {

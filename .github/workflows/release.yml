@@ -1,20 +1,44 @@
-# Builds, checksums and publishes a release when its tag is pushed. See "Publish a release" in CONTRIBUTING.md.
+# Builds a release, and publishes it if a tag started the run. A manual run is a dry run. See "Publish a release" in CONTRIBUTING.md.
 name: Release
 
 on:
   push:
     tags: ['v[0-9]*']
+  workflow_dispatch:
 
 permissions:
   contents: read
+
+concurrency:
+  group: release-${{ github.ref }}
 
 defaults:
   run:
     shell: bash
 
+env:
+  IMAGE_REPOSITORY: ghcr.io/${{ github.repository }}
+  NPM_REGISTRY: https://registry.npmjs.org/
+
 jobs:
+  version:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The source is compared with the recorded release.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: node scripts/publishing/main.ts check-version
+      - run: node --test interop/releases/version.test.ts
+
   # An image takes its libraries from the machine that builds it, so each architecture has its own Debian 12.
   servers:
+    needs: version
     strategy:
       matrix:
         include:
@@ -43,6 +67,7 @@ jobs:
           if-no-files-found: error
 
   libraries:
+    needs: version
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
@@ -52,46 +77,144 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 24
-      - name: Check the tag
-        run: |
-          version=$(node -p 'require("./package.json").version')
-          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
-            echo "::error::The tag is $GITHUB_REF_NAME, but package.json has the version $version."
-            exit 1
-          fi
       - run: npm ci --no-audit --no-fund
       - run: npm test
-      - name: Pack the libraries and the chart
-        run: |
-          version=${GITHUB_REF_NAME#v}
-          mkdir release
-          helm package deploy/helm/quorate --destination release
-          mv "release/quorate-$version.tgz" "release/quorate-chart-$version.tgz"
-          npm pack --pack-destination release
-          npm run pack
-          cp tarballs/quorate-{client,testkit}-"$version".tgz release
+      - run: node scripts/publishing/main.ts pack-npm
+      - run: node scripts/publishing/main.ts pack-chart
       - uses: actions/upload-artifact@v6
         with:
           name: libraries
           path: release/quorate*
           if-no-files-found: error
 
-  # Only this job can write to the repository, and it runs no code from npm.
-  publish:
+  # A dry run ends here. Its artifact holds everything that a tag would publish.
+  assemble:
     needs: [servers, libraries]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v7
+        with:
+          pattern: '{servers-*,libraries}'
+          merge-multiple: true
+          path: release
+      - run: node scripts/publishing/main.ts index-images
+      - run: node scripts/publishing/main.ts write-checksums
+      - uses: actions/upload-artifact@v6
+        with:
+          name: release
+          path: release
+          compression-level: 0
+
+  # Only the following jobs can publish, each to one place, and they install nothing from npm. An image can be deleted but an npm version
+  # cannot be replaced, so the images go first. The GitHub release announces the rest, so it goes last.
+  containers:
+    if: github.event_name == 'push'
+    needs: assemble
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: read
+      packages: write
+      id-token: write
+      attestations: write
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+          path: release
+      - name: Log in
+        env:
+          TOKEN: ${{ github.token }}
+        run: |
+          docker login "${IMAGE_REPOSITORY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          helm registry login "${IMAGE_REPOSITORY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+      - id: images
+        run: node scripts/publishing/main.ts push-images >> "$GITHUB_OUTPUT"
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-name: ${{ steps.images.outputs.repository }}
+          subject-digest: ${{ steps.images.outputs.quorate }}
+          push-to-registry: true
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-name: ${{ steps.images.outputs.repository }}
+          subject-digest: ${{ steps.images.outputs.bitnami }}
+          push-to-registry: true
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-name: ${{ steps.images.outputs.repository }}
+          subject-digest: ${{ steps.images.outputs.confluent }}
+          push-to-registry: true
+      - id: chart
+        run: node scripts/publishing/main.ts push-chart >> "$GITHUB_OUTPUT"
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-name: ${{ steps.chart.outputs.repository }}
+          subject-digest: ${{ steps.chart.outputs.digest }}
+          push-to-registry: true
+
+  npm:
+    if: github.event_name == 'push'
+    needs: containers
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    environment: npm
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          registry-url: ${{ env.NPM_REGISTRY }}
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+          path: release
+      - run: node scripts/publishing/main.ts publish-npm
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          NPM_CONFIG_PROVENANCE: 'true'
+
+  github:
+    if: github.event_name == 'push'
+    needs: npm
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
       contents: write
+      id-token: write
+      attestations: write
     steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
       - uses: actions/download-artifact@v7
         with:
-          merge-multiple: true
-      - name: Publish
+          name: release
+          path: release
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-path: release/quorate*
+      - run: node scripts/publishing/main.ts create-release
         env:
           GH_TOKEN: ${{ github.token }}
-          GH_REPO: ${{ github.repository }}
-        run: |
-          sha256sum quorate* > SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --title "Quorate ${GITHUB_REF_NAME#v}" \
-            --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)." quorate* SHA256SUMS

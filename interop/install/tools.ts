@@ -1,4 +1,4 @@
-/** Third-party programs that load or inspect the packages. Each is installed once per clone, when a test first needs it. */
+/** Third-party programs that load, inspect or serve the packages. Each is installed once per clone, when a test first needs it. */
 import { join } from 'node:path'
 import { impatient, installOnce } from '../../harness/cached-install.ts'
 
@@ -9,6 +9,7 @@ const versionByTool = {
   jest: '30.5.2',
   publint: '0.3.25',
   sinon: '22.1.0',
+  verdaccio: '6.10.4',
   vitest: '5.1.1',
 }
 

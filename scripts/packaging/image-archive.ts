@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { rootDirectory } from '../repository.ts'
 import { placeIn, run, tar, workDirectory } from './build-tools.ts'
-import { imageConfig, imageTargets } from './image-config.ts'
+import { imageConfig, imageTag, imageTargets } from './image-config.ts'
 import type { Release } from './server-tree.ts'
 
 const passes = (script: string): boolean => spawnSync('sh', ['-c', script]).status === 0
@@ -29,7 +29,7 @@ export function buildImageArchives({ tree, version, arch }: Release): readonly s
   const platform = { architecture: arch.replace('x64', 'amd64'), os: 'linux' }
   const created = new Date(Number(process.env['SOURCE_DATE_EPOCH']) * 1000).toISOString()
   return imageTargets.map((target) => {
-    const tag = target === 'quorate' ? version : `${version}-${target}`
+    const tag = imageTag(version, target)
     const layout = join(workDirectory(), `quorate-${tag}-linux-${arch}.oci`)
     const addBlob = (type: string, bytes: Buffer) => {
       const blob = {

@@ -4,6 +4,10 @@ import { fail } from './build-tools.ts'
 
 export const imageTargets = ['quorate', 'bitnami', 'confluent'] as const
 
+export function imageTag(version: string, target: (typeof imageTargets)[number]): string {
+  return target === 'quorate' ? version : `${version}-${target}`
+}
+
 export interface ImageConfig {
   readonly User: string
   readonly Env: readonly string[]

@@ -25,7 +25,7 @@ export class PodSandbox {
     this.#cluster = cluster
     this.#pod = pod
     const { image } = pod.spec.containers[0]
-    this.#image = cluster.imageByName.get(/([^/]+):/.exec(image)![1]!) ?? assert.fail(image)
+    this.#image = cluster.imageByName.get(/([^/]+):[^/]+$/.exec(image)![1]!) ?? assert.fail(image)
     mkdirSync(this.#file('root'), { recursive: true })
     writeFileSync(this.#file('log'), '')
   }
