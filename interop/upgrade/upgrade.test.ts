@@ -1,7 +1,7 @@
 /**
  * Follows docs/operations/upgrade.md from the previous release, back to it and forward again, while clients write. `INTEROP_UPGRADE` has
- * modes of `ModeServers`, separated by spaces. In a mode, `stock` adds kazoo, Curator, and Apache's Java and C clients, and `0.5.0`
- * or `0.6.0` starts from that release.
+ * modes of `ModeServers`, separated by spaces. In a mode, `stock` adds kazoo, Curator, and Apache's Java and C clients, and `0.5.0`,
+ * `0.6.0` or `0.7.0` starts from that release.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -24,7 +24,9 @@ import { commitsByVersion } from '../releases/release-table.ts'
 
 const modes =
   process.env['INTEROP_UPGRADE'] ??
-  'zab,joined,tls,stock raft,partitions paxos,rocksdb zab,joined,0.5.0 zab,joined,0.6.0'
+  'zab,joined,tls,stock raft,partitions paxos,rocksdb zab,joined,0.5.0 zab,joined,0.6.0 zab,joined,0.7.0'
+const previous = '0.8.0'
+const earlier = ['0.5.0', '0.6.0', '0.7.0'] as const
 /** Its value names the stage of the test. */
 const stagePath = '/tenants/stage'
 
@@ -163,8 +165,8 @@ for (const name of modes.split(' '))
     `an upgrade, a rollback and another upgrade lose no write or session: ${name}`,
     { timeout: 600_000 },
     async (t) => {
-      await using servers = new ModeServers(name, ['stock', '0.5.0', '0.6.0'])
-      const older = (['0.5.0', '0.6.0'] as const).find((it) => servers.has(it)) ?? '0.7.0'
+      await using servers = new ModeServers(name, ['stock', ...earlier])
+      const older = earlier.find((it) => servers.has(it)) ?? previous
       const released = await quorateAt(commitsByVersion[older])
       const installations = [1, 2, 3].map(() => new Installation(released))
       const group = await servers.start(['tickTime=2000', 'snapCount=1000'], installations)

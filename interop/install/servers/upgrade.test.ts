@@ -2,13 +2,12 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, it } from 'node:test'
-import { readText } from '../../../scripts/repository.ts'
 import { commitsByVersion } from '../../releases/release-table.ts'
 import { block } from '../../runbooks/pages.ts'
 import { machineRoot, Machines, servers } from './machines.ts'
 import { debianPackageAt, dist, shell, version } from './releases.ts'
 
-const previous = '0.7.0'
+const previous = '0.8.0'
 const previousFile = `release/quorate_${previous}_amd64.deb`
 const root = await machineRoot()
 await shell(
@@ -21,16 +20,9 @@ after(() => machines.stop())
 
 const run = (script: string) => machines.run(`. ~/quorate/env; ${script}`)
 const upgrade = block('upgrade', 'dpkg -i')
-const rollback = upgrade
-  .replaceAll(version, previous)
-  .replace(
-    'quorate server --check-unit quorate',
-    /`(runuser .*?)`/.exec(readText('docs/operations/upgrade.md'))![1]!,
-  )
+const rollback = upgrade.replaceAll(version, previous)
 
 it('an upgrade, a rollback and another upgrade lose no write or session', async (t) => {
-  // The previous release forms no ensemble on machines whose own name resolves to loopback.
-  for (const host of servers) await machines.run(`scp /etc/hosts ${host}:/etc`)
   await machines.run(`dpkg -i ${previousFile}`)
   await machines.run(block('deploy', 'quorate certificates').replaceAll(version, previous))
   await machines.run(block('deploy', 'until scp'))
