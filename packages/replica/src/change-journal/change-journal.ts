@@ -332,7 +332,9 @@ export class ChangeJournal extends JournalQueries {
     const after = positionOf(tree)
     const wasExact = this.#isTreeExact
     this.#isTreeExact = tree.isExact
-    if (!this.#replay!.skips({ before, after, wasExact, timeMs, hasEntry })) this.#resume(timeMs)
+    // The entry with which a Raft or Paxos leader starts its term has no time.
+    if (!this.#replay!.skips({ before, after, wasExact, timeMs, hasEntry }))
+      this.#resume(timeMs || this.parts.driver.wallMs)
     // A few unused ACLs may stay in the trailer, because encoding them again for each transaction would slow down the replay.
     else if (isEntryIndexed || length >= this.#chunkBytes / 16)
       this.#writer.clear(this.#reusedBytesMax())

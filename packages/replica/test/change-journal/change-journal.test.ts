@@ -225,6 +225,16 @@ test('the newest position stays valid when every change has expired, also after 
   assert.ok(server.journal.status().diskBytes < 500)
 })
 
+test("a history that resumes at a Raft leader's undated entry does not claim to begin in 1970", () => {
+  const server = new JournalServer()
+  server.commit(create('/a'))
+  server.snapshot()
+  server.test.log([proposalOf(makeZxid(2, 1), failed, 0)])
+  for (const path of server.files) server.disk.remove(path)
+  server.killAndStart()
+  assert.deepEqual([server.journal.begin.zxid, server.journal.beginMs], [1, startMs])
+})
+
 test('a replay does not bring back changes that have expired', () => {
   const server = new JournalServer({ bytesMax: 8_000 })
   server.commit(create('/a'), ...writes(200))
