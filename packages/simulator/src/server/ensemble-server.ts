@@ -30,6 +30,8 @@ import {
 } from './simulated-member-driver.ts'
 import { type MembershipParser, SimulatedMemberships } from './simulated-memberships.ts'
 
+const unrepairedUsMax = 1_000 * usPerMs
+
 /** What the operator of an ensemble knows and decides. */
 export interface EnsembleOperator {
   readonly consensus: ConsensusName
@@ -374,7 +376,7 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   reported(code: string): void {
     if (code === 'LOG_TAIL_CUT' && !this.#isDamaged) this.world.faults.hit('disk.torn-write')
-    if (code === 'STORE_LOST') this.#isDamaged ||= this.storage.store.hasFailedRead
+    if (code === 'STORE_LOST' && this.storage.store.hasFailedRead) this.#storeWasUnreadable()
     if (code === 'DATA_REPAIRED' || code === 'STORE_REPAIRED') {
       this.#isDamaged = false
       if (this.#role !== undefined) this.#dataLostAtUs = undefined
@@ -395,6 +397,14 @@ export class EnsembleServer extends Machine implements MemberListener {
   }
 
   /** The name of the machine that this server associates with an ID. */
+  /** Read errors do not wait for the other servers to be intact. If no leader repairs the server, the operator restarts it, as the manual says. */
+  #storeWasUnreadable(): void {
+    this.#isDamaged = true
+    this.host.after(unrepairedUsMax, 'input', 'is checked by the operator', () => {
+      if (this.#isDamaged && !isRepairing(this.disk)) this.end(false)
+    })
+  }
+
   protected nameOf(serverId: number): string {
     return this.#operator.nameOf(serverId)
   }
