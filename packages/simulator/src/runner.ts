@@ -82,6 +82,7 @@ export class Runner {
       isSettling: () => this.isSettling,
       observe: (observation) => this.observe(observation, this.checkers),
       reported: (code, count = 1) => this.#reported(code, count),
+      reachedCount: (probe) => this.#reports.get(`PROBE ${probe}`) ?? 0,
     }
     this.network = new Network(this.world)
     if (options.hasLogDirectory === true) this.#reported('LAYOUT separate dataLogDir', 1)

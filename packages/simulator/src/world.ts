@@ -32,6 +32,8 @@ export interface World {
   observe(observation: Observation): void
   /** Counts a server's log entry by its code (and its kind, if it has one). */
   reported(code: string, count?: number): void
+  /** How often the servers have reached a code probe. */
+  reachedCount?(probe: string): number
 }
 
 export const usPerMs = 1_000

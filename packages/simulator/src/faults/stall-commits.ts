@@ -35,12 +35,17 @@ export const stallCommits: Fault = {
       .filter((it) => it instanceof SimulatedClient)
       .filter((it) => !it.isResting && random.chance(0.6))
     for (const client of bystanders) client.isResting = client.isPatient = true
+    const countHandovers = (): number | undefined =>
+      world.reachedCount?.('consensus.handover-begins')
+    const handoverCount = countHandovers()
     let next: Appointment
     const later = (run: () => void): void => {
       next = world.scheduler.after(lookUs, 'nemesis', 'looks at the commits', run)
     }
     const look = (): void => {
       if (leader.role !== 'leading' || leader.epoch !== epoch) return
+      // A leader that hands over drops new writes, so the checker cannot see which sessions wait for one of their own.
+      if (countHandovers() !== handoverCount) return
       if (network.learnerLinks.some((it) => !links.includes(it))) return
       if (leader.loggedZxid > leader.lastZxid && links.every(isIdle)) {
         const idle = network.connections.filter((it) => it.port === 'client' && isIdle(it))
