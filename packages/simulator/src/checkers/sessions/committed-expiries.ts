@@ -16,14 +16,20 @@ export class CommittedExpiries {
 
   /** @returns whether any expiry has been committed since the last call */
   observe(observation: Observation, atUs: number): boolean {
-    if (observation.type === 'proposed' && isExpiry(observation.txn))
-      this.#proposed.add(observation.txn.header.clientId)
+    if (observation.type === 'proposed') this.#noteProposal(observation.txn)
     const { size } = this.atUsBySession
     for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
       const { clientId } = next.txn.header
       if (isExpiry(next.txn) && this.#proposed.has(clientId)) this.atUsBySession.set(clientId, atUs)
     }
     return this.atUsBySession.size > size
+  }
+
+  /** If a leader accepts the client's own close, an earlier expiry has been lost with its leader. */
+  #noteProposal({ header, body }: Txn): void {
+    if (body.type !== OpCode.closeSession) return
+    if (header.cxid === 0) this.#proposed.add(header.clientId)
+    else if (header.cxid > 0) this.#proposed.delete(header.clientId)
   }
 }
 

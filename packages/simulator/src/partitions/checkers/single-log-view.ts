@@ -32,6 +32,7 @@ import { unitOf } from '../model/units.ts'
 import type { SessionViews } from './clients/session-views.ts'
 
 const noBytes = new Uint8Array(0)
+const unknownXid = -1
 
 export class SingleLogView implements Checker {
   readonly name = 'single-log-view'
@@ -123,16 +124,17 @@ export class SingleLogView implements Checker {
       this.#lifetimes.observe(observation, this.#runner.scheduler.nowUs)
     else if (type === 'proposed' && observation.txn.body.type === OpCode.createSession)
       this.#pass(observation)
-    else if (type === 'proposed' && observation.txn.body.type === OpCode.closeSession)
-      this.#proposeClose(observation.server, observation.txn.header.clientId, 'closed')
-    else if (type === 'sessionExpired')
-      this.#proposeClose(observation.server, observation.session, 'expired')
+    else if (type === 'proposed' && observation.txn.body.type === OpCode.closeSession) {
+      const { clientId, cxid } = observation.txn.header
+      this.#proposeClose(observation.server, clientId, cxid === 0 ? unknownXid : cxid)
+    } else if (type === 'sessionExpired')
+      this.#proposeClose(observation.server, observation.session, 0)
   }
 
-  /** Reports a close with xid 0 for an expiry, as checkers expect. The real final transaction comes later and does not show the cause. */
-  #proposeClose(server: string, clientId: SessionId, cause: 'closed' | 'expired'): void {
+  /** Checkers expect xid 0 to mean an expiry. A session's real final transaction comes later, and may have xid 0 for any cause. */
+  #proposeClose(server: string, clientId: SessionId, cxid: number): void {
     const type = OpCode.closeSession
-    const header = { clientId, cxid: cause === 'expired' ? 0 : 1, zxid: 0, time: 0, type }
+    const header = { clientId, cxid, zxid: 0, time: 0, type }
     const txn = { header, body: { type, paths2Delete: [] }, digest: undefined }
     this.#pass({ type: 'proposed', server, zxid: 0, txn })
   }
