@@ -19,13 +19,11 @@ export function firstGapOf(files: RestoreFiles, backup: StoredBackup): Gap | und
     .toSorted((a, b) => a.timeMs - b.timeMs)[0]
 }
 
-/** The logs do not show that a file is missing if it ended at a leader change. Only the manifest's count of the files does. */
-export function hasHiddenGap(files: RestoreFiles, backup: StoredBackup): boolean {
+/** A replay does not notice a missing file that ended at a leader change. The manifest's count shows that one is missing, but not which. */
+export function hasLostLogFile({ disk }: RestoreFiles, backup: StoredBackup): boolean {
   const { path, manifest } = backup
-  return groupsOf(backup).some(
-    (group) =>
-      lacksLogFiles(manifest, group, files.disk.list(archivedLogDirectory(path, group))) &&
-      gapIn(files, backup, group) === undefined,
+  return groupsOf(backup).some((group) =>
+    lacksLogFiles(manifest, group, disk.list(archivedLogDirectory(path, group))),
   )
 }
 

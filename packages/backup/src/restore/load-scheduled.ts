@@ -3,7 +3,7 @@ import { snapshotName } from '@quorate/log'
 import { readFile, type StoredBackup } from '@quorate/log/internal'
 import { formatTime, ifReadable } from '@quorate/protocol/internal'
 import { archiveCutOf } from './archive-cut.ts'
-import { explainGap, hasHiddenGap } from './archive-gaps.ts'
+import { explainGap, hasLostLogFile } from './archive-gaps.ts'
 import { checkOrigin, chooseBackup, highestZxidOf } from './backup-choice.ts'
 import { checkClocks } from './clock-steps.ts'
 import { incompleteSnapshot, loadState } from './load-state.ts'
@@ -52,7 +52,7 @@ export async function loadScheduled(
     const { state, sourceZxid } = await loadState(input, ports)
     const doubt = checkOrigin(chosen, backups, state.tree.znodes.count <= systemNodeCount)
     if (doubt !== undefined) warn(doubt)
-    if (hasHiddenGap(files, chosen))
+    if (hasLostLogFile(files, chosen))
       warn(
         `A log file of ${path} is missing, so the restored state may lack writes from before the requested point. Copy the folder again, or name another backup.`,
       )

@@ -113,6 +113,17 @@ test('a restore and a listing warn of a missing log file that only the manifest 
   assert.match((await runTool(backup, ['--list', directory])).notices.join(), /has lost a log file/)
 })
 
+test('a restore that stops before one missing log file warns of another', async () => {
+  const { directory, newest } = copy()
+  const count = fs.readdirSync(join(newest, 'version-2')).length + 1
+  const manifest = { ...backupsIn(newest)[0].manifest, logFiles: { 0: { count, zxid: 7 } } }
+  fs.writeFileSync(join(newest, 'backup.json'), JSON.stringify(manifest))
+  fs.rmSync(join(newest, 'version-2/log.7'))
+  const [, end] = /can restore \S+ to (\S+Z)\./.exec(await restore(directory))!
+  const args = [directory, join(scratch, 'unused'), '--dry-run', '--to-time', end!]
+  assert.match((await runTool(run, args)).notices.join(), /A log file of .* is missing/)
+})
+
 test('the lone manifest of a failed backup is passed over, but not one that has offered a time', async () => {
   const { directory, newest } = copy()
   const { manifest } = backupsIn(newest)[0]
