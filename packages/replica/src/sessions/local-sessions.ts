@@ -32,6 +32,11 @@ export class LocalSessions implements SessionExpiryHost {
     return this.#sessions.get(id) !== undefined
   }
 
+  /** Unlike {@link has}, this covers a held connection that has not resumed yet, and will then submit its writes again. */
+  mayWrite(id: SessionId): boolean {
+    return this.has(id) || this.#host.connectionOf(id)?.session?.isLocal === true
+  }
+
   create(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
     const session = new Session(id, timeoutMs)
     session.isLocal = true

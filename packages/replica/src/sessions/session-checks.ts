@@ -91,7 +91,7 @@ export class SessionChecks {
   #mayBeLocal({ idHigh, idLow }: SessionHalves): boolean {
     const { options, sessionIds, locals } = this.#parts
     if (!options.localSessionsEnabled) return false
-    return !sessionIds.isOwn(idHigh) || locals.has(sessionIdOf(idHigh, idLow))
+    return !sessionIds.isOwn(idHigh) || locals.mayWrite(sessionIdOf(idHigh, idLow))
   }
 
   /**

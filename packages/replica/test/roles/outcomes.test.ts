@@ -335,6 +335,24 @@ test('the leader knows which of its own local sessions have ended', () => {
   for (const asker of askers) assert.equal(stateOf(asker, session, 1), OutcomeState.neverApplied)
 })
 
+test('a local session has not ended while its server, now the leader, still holds its connection', (t) => {
+  const world = new EnginelessEnsemble({ localSessionsEnabled: true })
+  const server = world.servers[1]
+  const local = server.connectedClient({ capabilities })
+  const load = { isDone: false, release: () => {} }
+  t.mock.method(server.service, 'loadFor', () => load, { times: 1 })
+  world.isCommitting = false
+  const xid = sendCreate(local, '/a')
+  world.suspend(0)
+  world.elect(server)
+  const askers = world.servers.map((each) => each.connectedClient({ capabilities }))
+  for (const asker of askers)
+    assert.equal(stateOf(asker, local.connection.sessionId, xid), OutcomeState.undecided)
+  load.isDone = server.isTurnEndWanted = true
+  world.settle()
+  assert.deepEqual(local.takeErrors(), [ErrorCode.Ok])
+})
+
 test('queries keep their place in the order of replies, and leave no outcome themselves', () => {
   const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient({ capabilities })
