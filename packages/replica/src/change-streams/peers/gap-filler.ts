@@ -183,8 +183,8 @@ export class GapFiller {
     const isOrigin =
       !journal.hasOlderRun &&
       memberships.committed.quorums.isQuorum((id) => id === serverId || lackingIds.has(id))
-    const isLate = waitedMs >= Math.max(waitTicks * tickTimeMs, waitMsMin)
-    if (this.isFilling && (isOrigin || isLate)) {
+    const readersLeftMs = Math.max(waitTicks * tickTimeMs, waitMsMin) - waitedMs
+    if (this.isFilling && (isOrigin || readersLeftMs <= 0)) {
       this.#overdueGap = gap
       driver.report({
         level: journal.hasOlderRun ? 'warn' : 'info',
@@ -193,7 +193,10 @@ export class GapFiller {
         fields: { zxid: gap.zxid },
       })
     }
-    const delayMs = Math.min(retryMsMin + Math.floor(waitedMs / 2), retryMsMax)
+    const delayMs = Math.min(
+      retryMsMin + Math.floor(waitedMs / 2),
+      this.isFilling ? readersLeftMs : retryMsMax,
+    )
     this.#redialUntil(driver.monotonicMs + delayMs, links)
   }
 

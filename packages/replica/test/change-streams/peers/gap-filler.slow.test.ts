@@ -108,6 +108,18 @@ describe('a member whose journal has a gap', () => {
     assert.deepEqual(new PeerClient(followers[0]).valuesAfter(start), valuesUpTo(10))
   })
 
+  it('lets readers wait for five seconds and no longer, wherever that falls between two attempts', (t) => {
+    const { world, leader, followers, start } = peerWorld()
+    for (const { member } of [leader, followers[1]])
+      t.mock.method(member.changeJournal!, 'exportChunk', () => new Uint8Array(200))
+    miss(followers[0], valuesUpTo(10))
+    world.establish()
+    world.run(4_800)
+    assert.equal(new PeerClient(followers[0]).read(start).status, ChangeStatus.later)
+    world.run(300)
+    assert.equal(new PeerClient(followers[0]).read(start).status, ChangeStatus.expired)
+  })
+
   it('keeps an answer intact while it reads the chunks that the answer replaces', () => {
     const { world, leader, followers, start } = peerWorld(3, { journal: { cacheBytes: 0 } })
     const values = valuesUpTo(20)
