@@ -32,6 +32,8 @@ import { unitOf } from '../model/units.ts'
 import type { SessionViews } from './clients/session-views.ts'
 
 const noBytes = new Uint8Array(0)
+/** Stand-ins for the xid of a close that a client has requested, and of one whose cause is unknown. */
+const clientXid = 1
 const unknownXid = -1
 
 export class SingleLogView implements Checker {
@@ -88,6 +90,8 @@ export class SingleLogView implements Checker {
     // A group's history is removed with it.
     if (control?.groups.some(([, record]) => record === undefined) === true)
       this.#pass({ type: 'retained', server: 'a group', beginZxid: Infinity, isBounded: true })
+    for (const [session, entry] of control?.sessions ?? [])
+      if (entry?.isCloseRequested === true) this.#proposeClose('', session, clientXid)
     const isCleanUp = cause === 'close' && (group !== 0 || body.type !== OpCode.closeSession)
     // Keep the xid only if the request took effect: a request that one group refuses is sent to another with the same xid.
     const cxid = cause === 'request' && writes.length > 0 ? header.cxid : 0

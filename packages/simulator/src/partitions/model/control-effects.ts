@@ -5,6 +5,7 @@ import type { PartitionTxn, SessionId } from '@quorate/protocol'
 /** A session's record in the root group, or the record that allows the session to write in a data group. */
 interface SessionEntry {
   readonly closingAt?: number
+  readonly isCloseRequested?: boolean
   readonly generation: number
 }
 
