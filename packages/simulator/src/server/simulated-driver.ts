@@ -210,6 +210,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     const known = knownTxns.get(zxid, bytes, start, end)
     host.note(isReplay ? 'has replayed %' : 'has applied %', zxid)
     world.observe({ type: 'applied', server: host.name, isReplay, zxid, ...known })
+    this.retention.review(this.#servedJournal)
     if (isReplay || zxid % digestInterval !== 0) return
     const { high, low } = this.#replica.tree.digest
     world.observe({ type: 'digest', server: host.name, zxid, digest: `${high}:${low}` })
