@@ -1,6 +1,6 @@
 /** Damages the files of a server, as a failing disk or a careless operator would. */
 import { type DataFile, listLogs, listSnapshots, versionDirectory } from '@quorate/log'
-import { backupRecordName, repairNoteName } from '@quorate/log/internal'
+import { backupRecordName, readDurableMark, repairNoteName } from '@quorate/log/internal'
 import { counterOf } from '@quorate/protocol'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
@@ -33,6 +33,14 @@ export function logsEndingEpochs(disk: SimulatedDisk): string[] {
   return logs.filter((_, at) => counterOf(logs[at + 1]?.zxid ?? 0) === 1).map(({ path }) => path)
 }
 
+/** The durable mark lists only the most recent ends of epochs, so no server could notice that an earlier one is missing. */
+function endsUnmarkedEpoch(disk: SimulatedDisk, path: string): boolean {
+  const logs = logsOn(disk)
+  const next = logs.find((_, at) => logs[at - 1]?.path === path)
+  const [oldestEnd = 0] = readDurableMark(disk, stateDirectory)?.epochEnds ?? []
+  return next !== undefined && counterOf(next.zxid) === 1 && next.zxid <= oldestEnd
+}
+
 /**
  * @param isMarkCurrent false after a crash that the durable mark does not cover. Missing data can then look like a torn write, which no
  *   server can detect, so only checksums are put to the test.
@@ -58,6 +66,7 @@ export function damageFiles(
   const mark = `${stateDirectory}/durableMark`
   if (isMarkCurrent) replace(disk, mark, disk.contents(mark)!)
   const path = random.pick(random.pick(choices))
+  if (kind !== 'disk.bit-flip' && endsUnmarkedEpoch(disk, path)) return undefined
   if (kind === 'disk.missing-file') {
     const lost = random.chance(0.4) ? logs.map((log) => log.path) : [path]
     for (const each of lost) disk.uninstall(each)
