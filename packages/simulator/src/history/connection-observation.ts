@@ -76,6 +76,8 @@ export interface PeerHeard extends ServerMoment {
   readonly type: 'peerHeard'
   /** `leaders` if the server opened the link. */
   readonly from: 'leaders' | 'learners'
+  /** The server has only resumed reading. It may have handled packets that it had read before the pause. */
+  readonly isBuffered?: boolean
 }
 
 /** A server's periodic timer has run on time, so all its earlier timers have run too. */

@@ -223,6 +223,7 @@ export class Endpoint {
   resumeReading(): void {
     if (!this.#isReadPaused) return
     this.#isReadPaused = false
+    this.#observeHeard(true)
     this.host.after(0, 'input', 'n% is read again', () => this.#takeWaiting(), this.connection)
   }
 
@@ -416,12 +417,21 @@ export class Endpoint {
   }
 
   #receive(bytes: Uint8Array): void {
+    this.#observeHeard(false)
+    this.host.execute(() => this.handler?.received(bytes))
+  }
+
+  #observeHeard(isBuffered: boolean): void {
     const { port, host, connection } = this
-    if (port === 'quorum' || port === 'observers') {
-      const from = this.isDialler ? 'leaders' : 'learners'
-      this.#parts.world.observe({ type: 'peerHeard', server: host.name, connection, from })
-    }
-    host.execute(() => this.handler?.received(bytes))
+    if (port !== 'quorum' && port !== 'observers') return
+    const from = this.isDialler ? 'leaders' : 'learners'
+    this.#parts.world.observe({
+      type: 'peerHeard',
+      server: host.name,
+      connection,
+      from,
+      isBuffered,
+    })
   }
 
   #bytesUntilReset(): number {

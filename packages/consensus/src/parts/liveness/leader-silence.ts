@@ -72,7 +72,7 @@ export class LeaderSilence {
     this.#contactMs = this.#heardMs
   }
 
-  /** When input last arrived. Unlike the measure of silence, it is not moved by this server's stalls or disk operations. */
+  /** When input was last handled. Unlike the measure of silence, it is not moved by a stall or disk operation that no input follows. */
   get contactMs(): number {
     const hasUncheckedBytes = this.#parts.receivedBytes() > this.#receivedBytes
     return hasUncheckedBytes ? Math.max(this.#contactMs, this.#checkedMs) : this.#contactMs

@@ -43,6 +43,8 @@ interface Server {
   readonly connections: Map<number, Connection>
   /** Since the last term ended, when each link from a leader, and each link from a learner, last delivered bytes. */
   readonly heardAtUs: Record<'leaders' | 'learners', Map<number, Heard>>
+  /** When it last resumed reading such a link. Like bytes that wait in the kernel, buffered packets count when they are handled. */
+  resumedReadingAtUs: number
   readonly reloads: NeedlessReloads
   /** Since the last term ended, whether the server has loaded its state or has been sent a snapshot. */
   hasNewHistory: boolean
@@ -131,7 +133,8 @@ export class HeldConnections implements Checker {
         )
         return undefined
       case 'peerHeard':
-        hear(server.heardAtUs[observation.from], observation.connection, atUs)
+        if (observation.isBuffered === true) server.resumedReadingAtUs = atUs
+        else hear(server.heardAtUs[observation.from], observation.connection, atUs)
         return undefined
       case 'ticked':
         return overdue(server, atUs)
@@ -259,6 +262,7 @@ export class HeldConnections implements Checker {
         isQuorum: false,
         connections: new Map(),
         heardAtUs: { leaders: new Map(), learners: new Map() },
+        resumedReadingAtUs: 0,
         reloads: new NeedlessReloads(),
         hasNewHistory: false,
         releasedForHistory: undefined,
@@ -294,7 +298,9 @@ function holdOf(
 ): Hold {
   const contacts = [...server.heardAtUs[role === 'leading' ? 'learners' : 'leaders'].values()]
   const needsNobody = role === 'leading' && (server.isQuorum || contacts.length === 0)
-  const lastUs = needsNobody ? endedAtUs : Math.max(...contacts.map((it) => it.lastUs), 0)
+  const lastUs = needsNobody
+    ? endedAtUs
+    : Math.max(...contacts.map((it) => it.lastUs), server.resumedReadingAtUs)
   // After a pause, a leader reads each link's old bytes and then its end, so a quorum of them is never heard together.
   const certainUs = contacts.map((it) =>
     role === 'leading' && it.lastUs === endedAtUs ? it.previousUs : it.lastUs,

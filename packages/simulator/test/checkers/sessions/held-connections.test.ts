@@ -61,6 +61,13 @@ test('held-connections: the bound counts from the last contact with the leader',
   assert.match(after(...seconds(1), ended, ...seconds(1), ticked)!, /still holds n1/)
 })
 
+test('held-connections: packets that waited for the disk may count as contact, but need not', () => {
+  const buffered = [...seconds(1), { ...heard, isBuffered: true }, ended, ...seconds(1)]
+  assert.equal(after(...buffered, ticked), undefined)
+  assert.equal(after(...buffered, released('timeout')), undefined)
+  assert.match(after(...buffered, ...seconds(1), ticked)!, /still holds n1/)
+})
+
 test('held-connections: a paused server releases as soon as it runs again', () => {
   assert.equal(after(ended, ...seconds(3), released('timeout'), closed, ticked), undefined)
 })
