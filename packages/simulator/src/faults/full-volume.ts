@@ -166,10 +166,14 @@ function copyBytesOf({ replica, port }: Machine['directory']): number {
 /** What a stopped server can give up. It keeps two snapshots, or one while a leader repairs it. */
 function surplusBytesOf({ directory: { port, retention, replica } }: Machine): number {
   const { files } = port
-  const base = basesOf(files, port.isStored).at(replica?.damage === undefined ? -2 : -1)
+  const bases = basesOf(files, port.isStored)
+  const base = bases.at(replica?.damage === undefined ? -2 : -1)
   // The log that was being written at that snapshot stays too.
   const kept = historyFrom(files, (base?.zxid ?? 0) - 1)
   const old = only(files, 'snapshot', 'log', 'damaged.snapshot', 'damaged.log')
-  const derived = only(files, 'undo-1/snapshot', 'undo-1/log', 'journal', 'snapshot.tmp')
-  return sizeOf(derived) + (purgesEarly(retention) ? sizeOf(old) - sizeOf(kept) : 0)
+  const derived = only(files, 'undo-1/snapshot', 'undo-1/log', 'snapshot.tmp')
+  // The next start records the changes in the log after the last snapshot again.
+  const isRebuilt = (replica?.changeJournal?.begin.zxid ?? 0) >= (bases.at(-1)?.zxid ?? 0)
+  const journalBytes = isRebuilt ? 0 : sizeOf(only(files, 'journal'))
+  return sizeOf(derived) + journalBytes + (purgesEarly(retention) ? sizeOf(old) - sizeOf(kept) : 0)
 }
