@@ -165,3 +165,11 @@ test('memberships: only voters lead, and none leads on without its vote', () => 
     /server1 delivers 1:2 as leader after losing its vote/,
   )
 })
+
+test('memberships: a leader that starts after its successor is judged by the memberships of its time', () => {
+  const inherited = reconfigures(1, 2).slice(0, -1)
+  const logged = ['server2', 'server3'].map((server) => on(server, inherited.at(-1)!))
+  const history = [...inherited, ...logged, leads('server2', 3, epoch + 1)]
+  assert.match(judge(...history, leads('server3', 4, epoch + 1))!, /not a voter/)
+  assert.equal(judge(...history, leads('server3', 2, epoch + 1)), undefined)
+})

@@ -45,6 +45,8 @@ export class Memberships implements Checker {
   readonly #firstTexts = new Map<string, string>()
   /** The current leaders, and whether each has delivered its own removal from the voters. */
   readonly #leaders = new Map<string, 'voter' | 'removed'>()
+  /** For each leader so far, the memberships by which it could have been elected. */
+  readonly #starts: { readonly epoch: number; readonly choices: readonly Electorate[] }[] = []
   #inForce: Electorate | undefined
   /** A membership that was activated before its commit was observed. */
   #early: { readonly server: string; readonly version: number } | undefined
@@ -108,7 +110,10 @@ export class Memberships implements Checker {
     const first = this.#firstTexts.get(server)
     this.#inForce ??= first === undefined ? undefined : electorateOf(first)
     if (this.#inForce === undefined) return undefined
-    const choices = [this.#inForce, ...this.#advance()]
+    const current = [this.#inForce, ...this.#advance()]
+    // A leader that was slow may start after its successors, which may have committed the end of its history.
+    const choices = this.#starts.find((start) => start.epoch > epoch)?.choices ?? current
+    this.#starts.push({ epoch, choices })
     if (this.#consensus !== 'zab') {
       this.#leaders.set(server, this.#inForce.voters.includes(server) ? 'voter' : 'removed')
       return undefined
