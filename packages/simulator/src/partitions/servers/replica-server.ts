@@ -103,6 +103,11 @@ export class DataGroupServer extends ReplicaServer {
     this.#patterns = parts.patterns
   }
 
+  /** Once a group has had a leader, an empty replica cannot vote under any engine. */
+  override get mayVote(): boolean {
+    return super.mayVote && this.durableZxid > 0
+  }
+
   startReplica(start: ReplicaStart): LocalReplica {
     this.#start = start
     this.layoutId = start.layoutId
