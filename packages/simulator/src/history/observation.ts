@@ -248,6 +248,8 @@ export interface ServerEnded {
   readonly losesDisk: boolean
   /** Only some files are damaged. The server must still have all its transactions if it starts from them. */
   readonly isDamaged?: boolean
+  /** Whether the process had disk operations in flight. */
+  readonly wasWriting?: boolean
 }
 
 /** A server begins a clean stop, and disconnects its clients. */

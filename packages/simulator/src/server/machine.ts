@@ -138,6 +138,7 @@ export abstract class Machine {
   end(losesPower: boolean, losesDisk = false): void {
     if (this.phase === 'down') return
     this.phase = 'down'
+    const wasWriting = this.disk.pendingCount > 0
     this.kill(losesPower)
     this.storage.store.crash()
     this.world.observe({
@@ -145,6 +146,7 @@ export abstract class Machine {
       server: this.host.name,
       losesPower,
       losesDisk,
+      wasWriting,
     })
     this.directory.ended(this.#isFull)
     this.startLater()

@@ -8,6 +8,10 @@ interface Server {
   /** Its retained history begins after this zxid. */
   beginZxid: number
   lostAtUs: number
+  /** Its present process has copied the history up to this zxid from other members. */
+  copiedZxid: number
+  /** An earlier process may have ended before it had written the copies up to this zxid. */
+  unwrittenZxid: number
   /** Whether its disk may have lost or damaged data, which it can notice at any later time. */
   isDamaged: boolean
   /** Whether its present process has failed to write its history. */
@@ -26,7 +30,8 @@ const copyUsMax = 5_000 * usPerMs
  * With a retention that exceeds the run, history is lost only if every member may have lost it. `change-streams` checks that a cursor
  * expires only before the beginning of a server's history.
  *
- * 1. A server loses history only through a power failure, a faulty or full disk, or a snapshot from another member.
+ * 1. A server loses history only through a power failure, a faulty or full disk, or a snapshot from another member. A crash may
+ *    also lose what it has copied but not written yet.
  * 2. After the faults, it copies what it lacks from a server that has never lost anything, if both have always been members.
  */
 export class HistoryRetention implements Checker {
@@ -68,6 +73,9 @@ export class HistoryRetention implements Checker {
         server.isDamaged ||= observation.losesPower || observation.losesDisk
         server.isIntact &&= !observation.losesDisk
         server.hasDiskFailed = false
+        if (observation.wasWriting === true)
+          server.unwrittenZxid = Math.max(server.unwrittenZxid, server.copiedZxid)
+        server.copiedZxid = 0
         server.servesSinceUs = Infinity
         break
       case 'synchronised':
@@ -97,10 +105,15 @@ export class HistoryRetention implements Checker {
     const { beginZxid, isBounded } = retained
     const isLoss = beginZxid > server.beginZxid
     if (isLoss) server.lostAtUs = atUs
+    if (beginZxid < server.beginZxid)
+      server.copiedZxid = Math.max(server.copiedZxid, server.beginZxid)
+    const wasUnwritten = beginZxid <= server.unwrittenZxid
+    server.unwrittenZxid = 0
     this.#isBounded = isBounded
     server.beginZxid = beginZxid
     server.isIntact &&= beginZxid === 0
-    if (!isLoss || isBounded || server.isDamaged || server.isReplacing) return undefined
+    if (!isLoss || isBounded || wasUnwritten || server.isDamaged || server.isReplacing)
+      return undefined
     return `${retained.server} has lost its history up to ${formatZxid(beginZxid)} without a reason`
   }
 
@@ -125,10 +138,9 @@ export class HistoryRetention implements Checker {
     let server = this.#servers.get(name)
     if (server === undefined) {
       const flags = { isDamaged: false, hasDiskFailed: false, isReplacing: false, isIntact: true }
-      this.#servers.set(
-        name,
-        (server = { ...flags, beginZxid: 0, lostAtUs: 0, servesSinceUs: Infinity }),
-      )
+      const zxids = { beginZxid: 0, copiedZxid: 0, unwrittenZxid: 0 }
+      server = { ...flags, ...zxids, lostAtUs: 0, servesSinceUs: Infinity }
+      this.#servers.set(name, server)
     }
     return server
   }

@@ -40,6 +40,14 @@ test('a server loses history only to retention, a power failure, its disk or a s
   assert.match(check(snapshot, following, retained(9)), /without a reason/)
 })
 
+test('a crash during a write may lose the copied history, but no more', () => {
+  const copied = [snapshot, retained(9), following, retained(0)]
+  const crash = { ...ended(false), wasWriting: true }
+  assert.equal(check(...copied, crash, retained(9)), 'correct')
+  assert.match(check(...copied, crash, retained(10)), /without a reason/)
+  assert.match(check(...copied, ended(false), retained(9)), /without a reason/)
+})
+
 test('after the faults, a member copies the history that another has never lost', () => {
   const gap = [newLeader, snapshot, retained(9), following]
   const calm: Observation[] = [
