@@ -72,7 +72,8 @@ export class CrossGroupOrder implements Checker {
 
   #committing(commit: Commit): string | undefined {
     const { clientId, cxid, type } = commit.header
-    if (type === OpCode.createSession) this.#views.of(clientId).floor = commit.index
+    // A later createSession only records a longer timeout, while replies may be on their way.
+    if (type === OpCode.createSession) this.#views.of(clientId).floor ||= commit.index
     if (commit.cause !== 'request' || commit.writes.length === 0) return undefined
     if (!this.#failedWrites.has(`${clientId} ${cxid}`)) return undefined
     return `${describeCommit(commit)} applies request ${cxid} of session ${formatSessionId(clientId)}, which was reported as failed`
