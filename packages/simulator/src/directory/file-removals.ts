@@ -6,6 +6,7 @@ import {
   purgesEarly,
   sizeOf,
   undoAgeMsMax,
+  undoLogBytesMax,
 } from './file-view.ts'
 import type { FileRemoved, RoomSought } from '../history/directory-observation.ts'
 import type { Observation } from '../history/observation.ts'
@@ -153,6 +154,7 @@ function undoProblem(it: FileRemoved, atUs: number): string | undefined {
     const isOwn = undoKinds.includes(file.kind) && !isForeign(it)
     return isOwn ? 'although it is of its own history' : undefined
   }
+  if (sizeOf(only(files, 'undo-1/log')) > undoLogBytesMax) return undefined
   const expiredUs = atUs - undoAgeMsMax * usPerMs
   const bases = only(files, 'snapshot', 'undo-1/snapshot').filter(
     ({ zxid, seenAtUs }) => zxid <= journalZxid || seenAtUs < expiredUs,

@@ -21,6 +21,10 @@ export interface FileView {
 
 /** It stands for the mebibyte of production. */
 export const unitBytes = 4_096
+/** The last files of a small tree are worth removing only by a smaller unit, which crowded runs draw. */
+export const smallUnitScale: number = 1 / 16
+/** The least at which a server limits its logs for an undo. It stands for 8 GiB. */
+export const undoLogBytesMax: number = 8_192 * smallUnitScale * unitBytes
 /** The free space with which a server resumes its writes. */
 export const resumeBytes: number = 16 * unitBytes
 /** Files are kept for an undo only this long, because more would slow a run down. */

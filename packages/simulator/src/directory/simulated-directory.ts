@@ -24,6 +24,7 @@ import {
   type FileView,
   resumeBytes,
   type RetentionSettings,
+  smallUnitScale,
   undoAgeMsMax,
   unitBytes,
 } from './file-view.ts'
@@ -106,8 +107,7 @@ export class SimulatedDirectory {
     const isPartitioned = this.all.length > 1
     const volumes = { logFreeBytes: undefined, isStored: port.isStored, isPartitioned }
     const { isCrowded = false } = this.#parts.world
-    // The last files of a small tree are worth removing only by a smaller unit.
-    const scale = isCrowded ? this.#random.pick([1, 1 / 16, 1 / 16]) : 1
+    const scale = isCrowded ? this.#random.pick([1, smallUnitScale, smallUnitScale]) : 1
     this.#facts = {
       ...noFacts,
       recoveredZxid: replica.lastZxid,
