@@ -120,7 +120,7 @@ test('a restore that stops before one missing log file warns of another', async 
   fs.writeFileSync(join(newest, 'backup.json'), JSON.stringify(manifest))
   fs.rmSync(join(newest, 'version-2/log.7'))
   const [, end] = /can restore \S+ to (\S+Z)\./.exec(await restore(directory))!
-  const args = [directory, join(scratch, 'unused'), '--dry-run', '--to-time', end!]
+  const args = [directory, join(scratch, 'unused'), '--dry-run', '--to-time', end]
   assert.match((await runTool(run, args)).notices.join(), /A log file of .* is missing/)
 })
 
