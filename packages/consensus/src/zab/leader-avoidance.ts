@@ -78,7 +78,8 @@ export class LeaderAvoidance {
       this.#otherFailureCount = 0
       return attempt.leaderId
     }
-    const isOther = !this.#avoided.has(attempt.leaderId)
+    // An avoided leader that has announced an epoch is reachable. It may be failing only because this server, which is ahead, stands aside.
+    const isOther = progress === 'epoch' || !this.#avoided.has(attempt.leaderId)
     if (isOther && ++this.#otherFailureCount > otherFailuresMax) this.clear()
     return undefined
   }

@@ -11,6 +11,7 @@ type Attempt = [
   lostId?: number,
 ]
 const blocked: Attempt = [3, 'no-epoch']
+const rejected: Attempt = [2, 'epoch']
 const brief: Attempt = [2, 'no-epoch', 499]
 
 const cases: [string, Attempt[], number[]][] = [
@@ -48,6 +49,11 @@ const cases: [string, Attempt[], number[]][] = [
     [3],
   ],
   ['avoidance ends with the fourth', [blocked, brief, brief, blocked, brief, brief], []],
+  [
+    'a server that stands aside runs again if the leader that rejects it keeps being elected',
+    [[1, 'no-epoch'], rejected, rejected, rejected, rejected, rejected],
+    [],
+  ],
   ['avoidance ends with a term', [blocked, [2, 'served']], []],
 ]
 for (const [name, attempts, expected] of cases)
