@@ -112,7 +112,7 @@ export class LogLoans {
     if (borrowing.length === 0) return []
     try {
       const firstZxid = listLogs(this.#parts.disk, this.log.directory)[0]?.zxid ?? Infinity
-      return borrowing.filter(({ lastZxid }) => lastZxid < firstZxid)
+      return borrowing.filter((chunk) => lastLogZxidMax(chunk) < firstZxid)
     } catch {
       // The recovery reports what is wrong with the directory.
       return borrowing
@@ -244,4 +244,9 @@ function copyValue(
     readInt32(log.bytes, valueStart - 4) === length
   if (isSame) values.set(log.bytes.subarray(valueStart, valueStart + length), start)
   return isSame
+}
+
+/** The journal of a partitioned group adds an offset to the zxids of the log. The loan shows how large that offset was at least. */
+function lastLogZxidMax({ from, lastZxid, loan }: Chunk): Zxid {
+  return lastZxid - Math.max(from.zxid - loan!.afterZxid, 0)
 }

@@ -4,6 +4,12 @@ import { test } from 'node:test'
 import { LogFileReader, purge } from '@quorate/log'
 import { OpCode, type TxnBody } from '@quorate/protocol'
 import type { ChangeJournal } from '../../src/change-journal/change-journal.ts'
+import type { Chunk } from '../../src/change-journal/chunk.ts'
+import {
+  type LendingLog,
+  LogLoans,
+  type LogLoansParts,
+} from '../../src/change-journal/log-loans.ts'
 import { folder, root } from '../persistence/disk-history-fixture.ts'
 import {
   aclOf,
@@ -199,4 +205,17 @@ test('a start offers no change whose values were in a log that is gone', () => {
   const { zxid } = server.journal.begin
   assert.ok(zxid > 0 && zxid < texts.length)
   assert.deepEqual(valuesOf(server.journal), texts.slice(zxid))
+})
+
+test("a start finds the chunks that borrow from a replaced log, whatever a group's offset", () => {
+  const parts = { disk: { list: () => ['log.20'] }, files: { hasValues: () => false } }
+  const loans = new LogLoans(parts as unknown as LogLoansParts)
+  loans.log = { directory: folder } as LendingLog
+  for (const offset of [0, 1_000]) {
+    const [replaced, intact] = [0x10, 0x1f].map((afterZxid) => {
+      const zxid = afterZxid + offset
+      return { from: { zxid }, lastZxid: zxid + 1, loan: { afterZxid } } as Chunk
+    })
+    assert.deepEqual(loans.orphansAmong([replaced, intact]), [replaced])
+  }
 })
