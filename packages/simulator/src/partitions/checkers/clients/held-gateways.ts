@@ -9,8 +9,8 @@ interface Connection {
   readonly server: string
   /** Undefined before the handshake and after a closeSession, when the gateway's other limits apply. */
   timeoutMs?: number | undefined
-  /** Whether a ping has been sent since the server's last term in the root group ended. */
-  hasLatePing?: boolean
+  /** For each unanswered ping, whether it was sent after the server's last term in the root group had ended. */
+  readonly pingsAreLate: boolean[]
 }
 
 /** A gateway that does not hold its lanes learns of the end of a term a little later. */
@@ -35,7 +35,8 @@ export class HeldGateways implements Checker {
   observe(observation: Observation): string | undefined {
     if (!('connection' in observation)) return undefined
     const id = observation.connection
-    if (observation.type === 'accepted') this.#connections.set(id, { server: observation.server })
+    if (observation.type === 'accepted')
+      this.#connections.set(id, { server: observation.server, pingsAreLate: [] })
     if (observation.type === 'serverClosed') this.#connections.delete(id)
     const connection = this.#connections.get(id)
     if (connection === undefined) return undefined
@@ -43,10 +44,11 @@ export class HeldGateways implements Checker {
     if (observation.type === 'invoked') {
       const { type } = observation.operation
       if (type === 'closeSession') connection.timeoutMs = undefined
-      if (type === 'ping') connection.hasLatePing = this.#endedAtUsByServer.has(connection.server)
+      if (type === 'ping')
+        connection.pingsAreLate.push(this.#endedAtUsByServer.has(connection.server))
     }
     const isPingReply = observation.type === 'replied' && observation.operation?.type === 'ping'
-    return isPingReply && connection.hasLatePing === true
+    return isPingReply && connection.pingsAreLate.shift() === true
       ? `${connection.server} answers a ping on n${id} while the root group has no leader`
       : undefined
   }
@@ -78,7 +80,7 @@ export class HeldGateways implements Checker {
       if (connection.server !== server) continue
       const limitUs = ((connection.timeoutMs ?? Infinity) / 3) * usPerMs * (1 + driftPpmMax / 1e6)
       if (type === 'serverEnded') this.#connections.delete(id)
-      else if (type === 'termStarted') connection.hasLatePing = false
+      else if (type === 'termStarted') connection.pingsAreLate.fill(false)
       else if (type === 'ticked' && atUs > (endedAtUs ?? Infinity) + limitUs + noticeUs)
         return `${server} still holds n${id} after a third of its session timeout without a leader`
     }
