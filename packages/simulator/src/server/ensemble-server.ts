@@ -275,7 +275,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   /** The server must be down. */
   damageFiles(kind: DamageKind): void {
     const { mark, disk } = this
-    const epoch = this.#hardState.state?.epoch ?? this.#epochIn('acceptedEpoch')
+    const epoch = this.#hardState.writtenState?.epoch ?? this.#epochIn('acceptedEpoch')
     const isMarkCurrent =
       mark?.durable === this.#durableZxid &&
       mark.epoch === epoch &&

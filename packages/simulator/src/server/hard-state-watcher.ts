@@ -30,6 +30,12 @@ export class HardStateWatcher {
     return this.#state
   }
 
+  /** The record that the next start would read, which may not be durable yet. */
+  get writtenState(): HardState | undefined {
+    const bytes = this.#disk.contents(`${stateDirectory}/${hardStateFileName}`)
+    return bytes && parseIntact(utf8Decode(bytes))
+  }
+
   /** The disk is lost or damaged. */
   forget(): void {
     this.#text = undefined
