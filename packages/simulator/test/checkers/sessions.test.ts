@@ -5,7 +5,7 @@ import { EphemeralOwners } from '../../src/checkers/sessions/ephemeral-owners.ts
 import { Liveness } from '../../src/checkers/consensus/liveness.ts'
 import { ServerFailures } from '../../src/checkers/consensus/server-failures.ts'
 import { SessionLifetimes } from '../../src/checkers/sessions/session-lifetimes.ts'
-import type { Observation } from '../../src/history/observation.ts'
+import type { Invoked, Observation } from '../../src/history/observation.ts'
 import { TxnHistory } from '../../src/history/txn-history.ts'
 import {
   applied,
@@ -92,6 +92,19 @@ test('session-lifetimes: a session is given up after its timeout only, counted f
   )
   assert.match(checker.observe(expiry, 497_000)!, /after 397 ms of silence/)
   assert.equal(checker.observe(expiry, 500_000), undefined)
+})
+
+test('session-lifetimes: a ping keeps a session alive, unless it follows a request to close the session', () => {
+  const verdictAfter = (operation: Invoked['operation']) => {
+    const checker = new SessionLifetimes(new TxnHistory())
+    const opened = connected(1, 400)
+    checker.observe(opened, 0)
+    checker.observe({ ...opened, type: 'invoked', xid: 1, operation }, 50_000)
+    checker.observe({ type: 'arrived', isFromDialler: true, connection: 1 }, 300_000)
+    return checker.observe(proposed(txnOf(1, closing(), 0)), 500_000)
+  }
+  assert.match(verdictAfter({ type: 'sync', path: '/' })!, /after 200 ms of silence/)
+  assert.equal(verdictAfter({ type: 'closeSession' }), undefined)
 })
 
 const leads = (server: string): Observation => ({

@@ -57,6 +57,7 @@ export class SessionLifetimes implements Checker {
     'resumeAsked',
     'connected',
     'disconnected',
+    'invoked',
     'arrived',
     'agentLinked',
     'termEnded',
@@ -102,6 +103,11 @@ export class SessionLifetimes implements Checker {
         return undefined
       case 'disconnected':
         this.#connections.delete(observation.connection)
+        return undefined
+      case 'invoked':
+        // A server ignores what follows a request to close the session.
+        if (observation.operation.type === 'closeSession')
+          this.#connections.delete(observation.connection)
         return undefined
       case 'arrived':
         // Messages to the client do not keep a session alive.
