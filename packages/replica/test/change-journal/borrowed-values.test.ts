@@ -212,10 +212,12 @@ test("a start finds the chunks that borrow from a replaced log, whatever a group
   const loans = new LogLoans(parts as unknown as LogLoansParts)
   loans.log = { directory: folder } as LendingLog
   for (const offset of [0, 1_000]) {
-    const [replaced, intact] = [0x10, 0x1f].map((afterZxid) => {
+    const chunkAfter = (afterZxid: number) => {
       const zxid = afterZxid + offset
       return { from: { zxid }, lastZxid: zxid + 1, loan: { afterZxid } } as Chunk
-    })
+    }
+    const replaced = chunkAfter(0x10)
+    const intact = chunkAfter(0x1f)
     assert.deepEqual(loans.orphansAmong([replaced, intact]), [replaced])
   }
 })

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe, it } from 'node:test'
+import { describe, it, type TestContext } from 'node:test'
 import { ChangeStatus } from '@quorate/protocol'
 import type { MemberMachine } from '../../member/member-world.ts'
 import { codesOf, PeerClient, peerWorld, valuesUpTo } from './peer-world.ts'
@@ -17,6 +17,17 @@ function silence({ member }: MemberMachine): () => void {
   const peers = member['terms'].changePeers
   peers.accept = () => ({ received() {}, drained() {}, closed() {} })
   return () => void Reflect.deleteProperty(peers, 'accept')
+}
+
+/** The first follower misses ten values, and the other members' answers are damaged until the test's mocks are restored. */
+function missWithDamagedAnswers(t: TestContext) {
+  const ensemble = peerWorld()
+  const { world, leader, followers } = ensemble
+  for (const { member } of [leader, followers[1]])
+    t.mock.method(member.changeJournal!, 'exportChunk', () => new Uint8Array(200))
+  miss(followers[0], valuesUpTo(10))
+  world.establish()
+  return ensemble
 }
 
 function loseJournal({ disk }: MemberMachine): void {
@@ -98,22 +109,14 @@ describe('a member whose journal has a gap', () => {
   })
 
   it('asks again if every answer was damaged on the way', (t) => {
-    const { world, leader, followers, start } = peerWorld()
-    for (const { member } of [leader, followers[1]])
-      t.mock.method(member.changeJournal!, 'exportChunk', () => new Uint8Array(200))
-    miss(followers[0], valuesUpTo(10))
-    world.establish()
+    const { world, followers, start } = missWithDamagedAnswers(t)
     world.run(200)
     t.mock.restoreAll()
     assert.deepEqual(new PeerClient(followers[0]).valuesAfter(start), valuesUpTo(10))
   })
 
   it('lets readers wait for five seconds and no longer, wherever that falls between two attempts', (t) => {
-    const { world, leader, followers, start } = peerWorld()
-    for (const { member } of [leader, followers[1]])
-      t.mock.method(member.changeJournal!, 'exportChunk', () => new Uint8Array(200))
-    miss(followers[0], valuesUpTo(10))
-    world.establish()
+    const { world, followers, start } = missWithDamagedAnswers(t)
     world.run(4_800)
     assert.equal(new PeerClient(followers[0]).read(start).status, ChangeStatus.later)
     world.run(300)
