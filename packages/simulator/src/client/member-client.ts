@@ -24,8 +24,11 @@ import { PartitionJob } from './jobs/partition-job.ts'
 import { PartyJob } from './jobs/party-job.ts'
 import { SharedValueJob } from './jobs/shared-value-job.ts'
 
-/** Long enough for outstanding calls and waits to finish, and for their changes to reach every client. */
-const restMs = 4_500
+/**
+ * Long enough for outstanding calls and waits to finish, and for their changes to reach every client. A cache's stream may wait for 5 s
+ * on a server that has just started and cannot copy the changes that it lacks.
+ */
+const restMs = 6_500
 /** A write that a lost session has left unanswered may wait two timeouts for its outcome. Its recipe then needs time to repeat it. */
 const lastWritesMsOf = (timeoutMs: number): number => 2 * timeoutMs + 1_000
 /** The maximum delay before another attempt to get the first session. */
