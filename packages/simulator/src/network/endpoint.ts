@@ -241,7 +241,9 @@ export class Endpoint {
   #sendParts(bytes: Uint8Array): void {
     const { random, conditions, world, wayOut } = this.#parts
     const splitChance = wayOut.isNarrow ? narrowSplitChance : conditions.splitChance
-    if (bytes.length < 2 || !random.chance(splitChance)) return this.#sendPart(bytes, true)
+    // TCP fills its packets, so a large message never passes a link that drops large packets.
+    if (bytes.length < 2 || !random.chance(splitChance) || wayOut.drops(bytes.length))
+      return this.#sendPart(bytes, true)
     world.faults.hit('network.split')
     for (let at = 0; at < bytes.length;) {
       const end = Math.min(bytes.length, at + random.between(1, bytes.length - 1))

@@ -293,7 +293,7 @@ test('a refusing outage resets old connections and refuses new ones', () => {
 
 test('a dropped large packet stalls its own connection only', () => {
   const { world, network, a, b } = setUp()
-  network.conditions.splitChance = 0
+  network.conditions.splitChance = 1
   network.link('a', 'b').packetBytesMax = 1
   const stalled = dial(network, a.host, 'b')
   const other = dial(network, a.host, 'b')
