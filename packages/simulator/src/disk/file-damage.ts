@@ -2,6 +2,7 @@
 import { type DataFile, listLogs, listSnapshots, versionDirectory } from '@quorate/log'
 import { backupRecordName, readDurableMark, repairNoteName } from '@quorate/log/internal'
 import { counterOf } from '@quorate/protocol'
+import { charsOf } from '../history/tree-view.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import { dataDirectory, type SimulatedDisk } from './simulated-disk.ts'
@@ -39,6 +40,12 @@ function endsUnmarkedEpoch(disk: SimulatedDisk, path: string): boolean {
   const next = logs.find((_, at) => logs[at - 1]?.path === path)
   const [oldestEnd = 0] = readDurableMark(disk, stateDirectory)?.epochEnds ?? []
   return next !== undefined && counterOf(next.zxid) === 1 && next.zxid <= oldestEnd
+}
+
+/** `acceptedEpoch` has no checksum. A higher hundreds digit is taken for real elections, and uses up the margin of the next restore. */
+function skipsManyEpochs(disk: SimulatedDisk, path: string, damaged: Uint8Array): boolean {
+  if (!path.endsWith('/acceptedEpoch')) return false
+  return Number(charsOf(damaged)) - Number(charsOf(disk.contents(path)!)) >= 100
 }
 
 /**
@@ -83,6 +90,7 @@ export function damageFiles(
   const blockStart = at - (at % blockBytes)
   if (kind === 'disk.bit-flip') bytes[at]! ^= 1 << random.below(8)
   if (kind === 'disk.zeroed-block') bytes.fill(0, blockStart, blockStart + blockBytes)
+  if (kind === 'disk.bit-flip' && skipsManyEpochs(disk, path, bytes)) return undefined
   disk.corrupt(path, kind === 'disk.lost-tail' ? bytes.subarray(0, at) : bytes)
   return `${path} at byte ${at} of ${length}`
 }
