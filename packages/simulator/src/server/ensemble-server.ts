@@ -159,6 +159,11 @@ export class EnsembleServer extends Machine implements MemberListener {
     return committed.text === lastSeen.text ? [committed] : [committed, lastSeen]
   }
 
+  /** {@link memberships}, and the membership in its file, which is older until the write has completed. */
+  get membershipsAfterCrash(): readonly Membership[] {
+    return this.#memberships === undefined ? [] : [...this.memberships, this.#memberships.stored]
+  }
+
   get dataLostAtUs(): number | undefined {
     return this.#dataLostAtUs
   }

@@ -157,7 +157,7 @@ export class Ensemble implements EnsembleOperator {
     const memberships = this.leader?.memberships ?? []
     return (
       memberships.length > 0 &&
-      [...memberships, ...server.memberships].every(
+      [...memberships, ...server.membershipsAfterCrash].every(
         (membership) =>
           !membership.quorums.isVoter(server.serverId) ||
           this.#hasQuorumWithout(server, membership),

@@ -20,6 +20,7 @@ export class SimulatedMemberships implements MembershipStore {
   readonly #changed: (membership: Membership) => void
   #committed: Membership
   #lastSeen: Membership
+  #stored: Membership
 
   /**
    * @param initialText the operator's configuration, used if there are no files yet
@@ -36,6 +37,7 @@ export class SimulatedMemberships implements MembershipStore {
     // Install the file at once, because `initialText` may be different at a later start, after a disk loss.
     if (found === undefined) disk.install(committedPath, utf8Encode(configuration.initialText))
     this.#committed = configuration.parse(found ?? configuration.initialText)
+    this.#stored = this.#committed
     const lastSeen = textOf(disk.contents(lastSeenPath))
     this.#lastSeen = lastSeen === undefined ? this.#committed : configuration.parse(lastSeen)
   }
@@ -46,6 +48,11 @@ export class SimulatedMemberships implements MembershipStore {
 
   get lastSeen(): Membership {
     return this.#lastSeen
+  }
+
+  /** The committed membership that a start after a crash may find. */
+  get stored(): Membership {
+    return this.#stored
   }
 
   setCommitted(membership: Membership): void {
@@ -63,8 +70,14 @@ export class SimulatedMemberships implements MembershipStore {
     this.#write(lastSeenPath, membership)
   }
 
-  #write(path: string, { text }: Membership): void {
-    this.writes.add((done) => this.#disk.replace(path, utf8Encode(text), done), rethrow)
+  #write(path: string, membership: Membership): void {
+    this.writes.add(
+      (done) => this.#disk.replace(path, utf8Encode(membership.text), done),
+      (error) => {
+        rethrow(error)
+        if (path === committedPath) this.#stored = membership
+      },
+    )
   }
 }
 
