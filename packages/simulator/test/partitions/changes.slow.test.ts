@@ -106,6 +106,23 @@ test('a unit that moves, is deleted and returns is streamed in order on another 
   })
 })
 
+test('a history that meets a damaged file ends there, and does not skip to the previous group', async () => {
+  // With `bytesMax`, the checkers accept that a server loses old changes.
+  const streams = { journal: { cacheBytes: 0, chunkBytes: 256, bytesMax: 2 ** 20 }, limits: {} }
+  await playWithUnits({ ...standalone, settings: { streams } }, async (bed, zk) => {
+    await zk.set(a, 'in group 1')
+    await bed.move(a, 2)
+    await zk.set(a, 'lost')
+    for (let count = 0; count < 10; count++) await zk.set(b, 'closes the chunk'.repeat(20))
+    await bed.sleep(1_000)
+    assert.deepEqual(await historyOf(zk, a), ['changed lost', 'changed in group 1', 'created'])
+    const { disk } = bed.servers[0].replicas.get(2)!
+    for (const path of disk.paths.filter((it) => it.includes('/changes/segment')))
+      disk.corrupt(path, disk.contents(path)!.fill(0))
+    assert.deepEqual(await historyOf(zk, a), ['existing lost'])
+  })
+})
+
 test('a move that is aborted after its copy is complete gives no change', async () => {
   await playWithUnits(standalone, async (bed, zk) => {
     const streams = [a, '/units'].map((path) => zk.changes(path, { recursive }))

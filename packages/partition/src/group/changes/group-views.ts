@@ -103,9 +103,8 @@ class ReaderView<Args extends ReaderArgs> {
 }
 
 export class HistoryView extends ReaderView<ReaderArgs> implements GroupView {
-  /** The marker at which this group's part of the history begins. */
-  stop: Placed | undefined
   readonly #before: StatZxid | undefined
+  #stop: Placed | undefined
 
   /** @param before undefined for a page that has only the earlier state */
   constructor(parts: ViewParts, args: ReaderArgs, before: StatZxid | undefined) {
@@ -113,16 +112,24 @@ export class HistoryView extends ReaderView<ReaderArgs> implements GroupView {
     this.#before = before
   }
 
+  /** The marker at which this group's part of the history begins, unless building the page has found damage after it. */
+  get stop(): Placed | undefined {
+    const stop = this.#stop
+    return stop !== undefined && stop.position.zxid > this.parts.journal.begin.zxid
+      ? stop
+      : undefined
+  }
+
   get downToZxid(): Zxid | undefined {
     const before = this.#before
     if (before === undefined) return undefined
     const unit = this.parts.units.patterns.unitOf(this.args.path)
-    this.stop = this.markers.findLast(
+    this.#stop = this.markers.findLast(
       (it) =>
         it.position.zxid <= before &&
         (it.type === 'recovery' || (it.type === 'arrival' && it.unit === unit)),
     )
-    return this.stop?.position.zxid ?? 0
+    return this.#stop?.position.zxid ?? 0
   }
 
   /** The gateway reads the present state from the unit's owner. */
