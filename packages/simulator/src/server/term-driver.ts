@@ -26,6 +26,9 @@ export interface TermDriverParts extends SimulatedDriverParts {
   readonly listener: MemberListener
 }
 
+/** A server that is slow to load stays down for up to 2 s after each report of its progress, and an election may follow. */
+const slowLoadMs = 3_500
+
 export class TermDriver extends SimulatedDriver implements TermObserver {
   readonly termObserver: TermObserver = this
   readonly #parts: TermDriverParts
@@ -46,6 +49,7 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
         to: Number(fields['to']),
         tickTimeMs,
       })
+    if (code === 'RECOVERY_PROGRESS') world.observe({ type: 'outage', durationMs: slowLoadMs })
     const kind = syncKindOf(code, fields)
     world.reported(kind === undefined ? code : `${code} ${kind}`)
     this.#observeSync(code, fields)
