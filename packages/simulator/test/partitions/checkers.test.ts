@@ -67,6 +67,21 @@ detects(
 
 detects(
   'watch-events',
+  'a lost event, but not one that the old connection of a move has delivered',
+  (history) => {
+    history.read(a, '0', true)
+    history.read(b, '0', true)
+    history.reconnect()
+    history.set(1, a, '1')
+    history.eventOnOldConnection(changed, a)
+    history.read(a, '1')
+    history.set(2, b, '1')
+  },
+  (history) => history.read(b, '1'),
+)
+
+detects(
+  'watch-events',
   'a duplicate event, but not an extra one while watches are restored',
   (history) => {
     history.read(a, '0', true)

@@ -113,6 +113,11 @@ export class WrittenHistory {
     this.#runner.world.observe({ type: 'notified', ...moment, event, path, zxid: 0 })
   }
 
+  eventOnOldConnection(event: EventType, path: string): void {
+    const moment = { ...this.#moment(session), connection: this.#connection - 1 }
+    this.#runner.world.observe({ type: 'notified', ...moment, event, path, zxid: 0 })
+  }
+
   reconnect(): void {
     this.#runner.world.observe({ type: 'disconnected', ...this.#moment(session) })
     this.#connection++

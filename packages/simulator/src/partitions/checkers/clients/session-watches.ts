@@ -99,6 +99,14 @@ export class SessionWatches {
     return found
   }
 
+  /** The event may or may not have used up the one-shot watches that it concerns. */
+  excuseOneShots(event: EventType, path: string): void {
+    for (const kind of oneShotKindsByEvent.get(event) ?? []) {
+      const watch = this.byKind[kind].get(path)
+      if (watch !== undefined) watch.mustAfter = Infinity
+    }
+  }
+
   /** Whether an event that grants withheld may have used up this one-shot watch by the index. */
   mayBeSpent(kind: WatchKind, path: string, upTo: number = Infinity): boolean {
     const watch = this.byKind[kind].get(path)

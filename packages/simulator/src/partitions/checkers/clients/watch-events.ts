@@ -71,10 +71,15 @@ export class WatchEvents implements Checker {
 
   observe(observation: Observation): string | undefined {
     if (observation.type === 'connected') return this.#connected(observation)
-    // A moving client discards what its old connection still delivers.
-    if ('session' in observation && 'connection' in observation && 'client' in observation)
-      if (this.#watchers.get(observation.session)?.connection !== observation.connection)
+    if ('session' in observation && 'connection' in observation && 'client' in observation) {
+      const watcher = this.#watchers.get(observation.session)
+      if (watcher?.connection !== observation.connection) {
+        // A moving client discards what its old connection still delivers, except for the events of a move that it gives up.
+        if (observation.type === 'notified')
+          watcher?.watches.excuseOneShots(observation.event, observation.path)
         return undefined
+      }
+    }
     switch (observation.type) {
       case 'invoked':
         return this.#invoked(observation)
