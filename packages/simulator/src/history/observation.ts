@@ -149,6 +149,7 @@ export interface SyncPlanned {
   readonly learner: string
   /** The last transaction that the leader had committed at that time. */
   readonly committedZxid: Zxid
+  readonly sendsSnapshot?: boolean
 }
 
 /** A learner has been told how it will be synchronised. */

@@ -72,7 +72,8 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
       world.observe({ type: 'historyRequested', server: nameOf(serverId) })
     if (code !== 'LEARNER_SYNC' || typeof lastDelivered !== 'number') return
     const learner = nameOf(serverOfLearner(serverId))
-    world.observe({ type: 'syncPlanned', server, learner, committedZxid: lastDelivered })
+    const plan = { committedZxid: lastDelivered, sendsSnapshot: kind === 'snap' }
+    world.observe({ type: 'syncPlanned', server, learner, ...plan })
   }
 
   override synced(zxid: Zxid): void {

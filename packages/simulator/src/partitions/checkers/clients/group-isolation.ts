@@ -57,6 +57,9 @@ export class GroupIsolation implements Checker {
     // A replica gives up its tree before it loads the next one, and a client may notice that first.
     if (type === 'synchronised' && observation.kind !== 'DIFF')
       this.#resetAtUsByGroup.set(group, atUs)
+    // It has no leader while the snapshot for it is being written.
+    if (type === 'syncPlanned' && observation.sendsSnapshot === true)
+      this.#resetAtUsByGroup.set(group, atUs)
     if (type !== 'loaded' && type !== 'serverEnded' && type !== 'termStarted') return
     const replica = `${group} ${observation.server}`
     if (type === 'loaded') this.#loaded.add(replica)
