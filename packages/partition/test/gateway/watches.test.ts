@@ -130,6 +130,26 @@ for (const [name, lose] of Object.entries(losses))
     )
   })
 
+test('a recursive watch above units is set only after the watches of a lost lane have had their missed events', () => {
+  const bed = new GatewayBed()
+  const client = bed.connectWatching('/t/a', 1)
+  bed.lane(1).end('unavailable', { position: 50 })
+  addRecursiveWatch(client)
+  assert.ok(!bed.lane(0).types.includes('addWatch'))
+  bed.lane(1).event(changed, '/t/a')
+  bed.lane(1).adoptions[0].done('adopted')
+  for (const group of [0, 1, 2]) bed.lane(group).reply()
+  assert.deepEqual([client.take(), client.isClosed], [['/t/a', 'Ok'], false])
+})
+
+test('the watches of a lost lane disconnect their client if a recursive watch above units is being set', () => {
+  const bed = new GatewayBed()
+  const client = bed.connectWatching('/t/a', 1)
+  addRecursiveWatch(client)
+  bed.lane(1).end('unavailable', { position: 50 })
+  assert.ok(client.isClosed)
+})
+
 test('without holdsConnections, the watches of a lost lane disconnect their client', () => {
   const bed = new GatewayBed({ holdsConnections: false })
   const client = bed.connectWatching('/t/a', 1)

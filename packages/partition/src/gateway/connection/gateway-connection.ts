@@ -382,7 +382,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
   #mayRecoverWatches(lane: GroupLane, position: StatZxid): boolean {
     if (this.#session.shared.options.holdsConnections === false || position === 0) return false
     if (lane.watches.hasUnit(undefined) || lane.isAsking || lane.isAdopting) return false
-    return !this.#order.holdsOutputOf(lane)
+    return !this.#watches.isSettingRecursive && !this.#order.holdsOutputOf(lane)
   }
 
   #removeLane(lane: GroupLane): void {

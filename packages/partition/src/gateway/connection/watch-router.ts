@@ -6,7 +6,8 @@
  * 2. A recursive watch above units is set in the root group first and then in every data group. A group that is added later receives
  *    it by the handover of its first unit.
  * 3. No handover starts while watches are being set in several groups, because it is not yet known which groups need one.
- * 4. The watches of a lost lane are handed over too, from the lost replica to another one of the same group.
+ * 4. The watches of a lost lane are handed over too, from the lost replica to another one of the same group. That never overlaps
+ *    with setting a recursive watch above units, whose events would overtake the missed ones.
  */
 import {
   assertInvariant,
@@ -43,6 +44,7 @@ export class WatchRouter {
   /** The paths of the recursive watches above units. Each is set in all groups that have units. */
   readonly #recursivePaths = new Set<string>()
   #areHandoversSuspended = false
+  #isSettingRecursive = false
   #adoptionCount = 0
   /** Why the last lane was lost. */
   #lossReason = ''
@@ -50,6 +52,11 @@ export class WatchRouter {
   constructor(order: ReleaseOrder, session: ClientSession) {
     this.#order = order
     this.#session = session
+  }
+
+  /** Whether a recursive watch above units is being set. See invariant 4. */
+  get isSettingRecursive(): boolean {
+    return this.#isSettingRecursive
   }
 
   beginHandover(source: GroupLane, handover: Handover): void {
@@ -112,13 +119,13 @@ export class WatchRouter {
 
   /** @param request the client's addWatch */
   *addRecursive(watch: Watch, request: Uint8Array): Task<Uint8Array> {
-    this.#suspendHandovers()
+    yield* this.#suspendHandovers({ setsRecursive: true })
     const reply = yield* askOwner(this.#session, undefined, request)
     if (errorOf(reply) === ErrorCode.Ok) {
       this.#session.lanes.find(rootGroup)?.watches.add(watch)
       yield* this.#spread([watch.path])
     }
-    this.#areHandoversSuspended = false
+    this.#resumeHandovers()
     return reply
   }
 
@@ -144,19 +151,26 @@ export class WatchRouter {
   /** Answers setWatches or setWatches2. */
   *restore(type: number, restored: RestoredWatches): Task<Uint8Array> {
     const { patterns } = this.#session.shared
-    this.#suspendHandovers()
-    yield* restoreWatches(this.#session, type, restored)
     const aboveUnits = restored.watches.filter(
       ({ kinds, path }) => kinds === watchBit.recursive && patterns.isAboveUnits(path || '/'),
     )
+    yield* this.#suspendHandovers({ setsRecursive: aboveUnits.length > 0 })
+    yield* restoreWatches(this.#session, type, restored)
     yield* this.#spread(aboveUnits.map(({ path }) => path))
-    this.#areHandoversSuspended = false
+    this.#resumeHandovers()
     return emptyReply()
   }
 
-  #suspendHandovers(): void {
+  *#suspendHandovers({ setsRecursive }: { readonly setsRecursive: boolean }): Task {
+    if (setsRecursive) yield* this.#session.tasks.until(() => this.#order.handoverCount === 0)
     assertInvariant(!this.#areHandoversSuspended, 'one request at a time sets watches in groups')
     this.#areHandoversSuspended = true
+    this.#isSettingRecursive = setsRecursive
+  }
+
+  #resumeHandovers(): void {
+    this.#areHandoversSuspended = false
+    this.#isSettingRecursive = false
   }
 
   /** Sets watches that the root group already has in all data groups. */
