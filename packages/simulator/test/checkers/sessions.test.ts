@@ -94,17 +94,18 @@ test('session-lifetimes: a session is given up after its timeout only, counted f
   assert.equal(checker.observe(expiry, 500_000), undefined)
 })
 
+function verdictOnPingAfter(operation: Invoked['operation']): string | undefined {
+  const checker = new SessionLifetimes(new TxnHistory())
+  const opened = connected(1, 400)
+  checker.observe(opened, 0)
+  checker.observe({ ...opened, type: 'invoked', xid: 1, operation }, 50_000)
+  checker.observe({ type: 'arrived', isFromDialler: true, connection: 1 }, 300_000)
+  return checker.observe(proposed(txnOf(1, closing(), 0)), 500_000)
+}
+
 test('session-lifetimes: a ping keeps a session alive, unless it follows a request to close the session', () => {
-  const verdictAfter = (operation: Invoked['operation']) => {
-    const checker = new SessionLifetimes(new TxnHistory())
-    const opened = connected(1, 400)
-    checker.observe(opened, 0)
-    checker.observe({ ...opened, type: 'invoked', xid: 1, operation }, 50_000)
-    checker.observe({ type: 'arrived', isFromDialler: true, connection: 1 }, 300_000)
-    return checker.observe(proposed(txnOf(1, closing(), 0)), 500_000)
-  }
-  assert.match(verdictAfter({ type: 'sync', path: '/' })!, /after 200 ms of silence/)
-  assert.equal(verdictAfter({ type: 'closeSession' }), undefined)
+  assert.match(verdictOnPingAfter({ type: 'sync', path: '/' })!, /after 200 ms of silence/)
+  assert.equal(verdictOnPingAfter({ type: 'closeSession' }), undefined)
 })
 
 const leads = (server: string): Observation => ({

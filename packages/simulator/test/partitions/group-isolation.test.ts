@@ -39,18 +39,16 @@ for (const [condition, facts] of Object.entries(violations))
     assert.match(problemOf({ ...excused, ...facts }) ?? '', /script1 lost n1/)
   })
 
+function problemDuringSync(sendsSnapshot: boolean): string | undefined {
+  const checker = new GroupIsolation(new CombinedHistory())
+  const moment = { client: 'script1', session, connection: 1 }
+  checker.observe({ type: 'invoked', ...moment, xid: 1, operation: { type: 'sync', path: '/' } }, 0)
+  const plan = { server: 'server2', learner: 'server1', committedZxid: 1, sendsSnapshot }
+  checker.observeReplica(0, { type: 'syncPlanned', ...plan }, 0)
+  return checker.observe({ type: 'disconnected', ...moment }, usPerMs)
+}
+
 test('a replica that waits for a snapshot may disconnect its clients, unlike one that gets transactions', () => {
-  const problemWith = (sendsSnapshot: boolean) => {
-    const checker = new GroupIsolation(new CombinedHistory())
-    const moment = { client: 'script1', session, connection: 1 }
-    checker.observe(
-      { type: 'invoked', ...moment, xid: 1, operation: { type: 'sync', path: '/' } },
-      0,
-    )
-    const plan = { server: 'server2', learner: 'server1', committedZxid: 1, sendsSnapshot }
-    checker.observeReplica(0, { type: 'syncPlanned', ...plan }, 0)
-    return checker.observe({ type: 'disconnected', ...moment }, usPerMs)
-  }
-  assert.equal(problemWith(true), undefined)
-  assert.match(problemWith(false) ?? '', /script1 lost n1/)
+  assert.equal(problemDuringSync(true), undefined)
+  assert.match(problemDuringSync(false) ?? '', /script1 lost n1/)
 })
