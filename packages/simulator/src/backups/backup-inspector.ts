@@ -14,6 +14,8 @@ export interface Restoration {
   readonly state: BackupState
   readonly marks: ReadonlySet<string>
   readonly epoch: number
+  /** The numbers of the ensembles that had a backup in the directory. */
+  readonly archivedEnsembles: ReadonlySet<number>
 }
 
 export interface InspectorParts {
@@ -104,6 +106,7 @@ export class BackupInspector {
       `${folder} ${JSON.stringify(used.manifest)}`,
     )
     world.reported('BACKUPS trial restores')
+    const archivedEnsembles = new Set(all.map(ensembleOf))
     world.observe({
       type: 'restored',
       ensemble: ensembleOf(used),
@@ -116,9 +119,9 @@ export class BackupInspector {
       warnings,
       state: used.manifest.isPartitioned ? undefined : { zxid, digest: digestOf(state.tree) },
       epoch,
-      archivedEnsembles: new Set(all.map(ensembleOf)),
+      archivedEnsembles,
     })
-    return { state, marks, epoch }
+    return { state, marks, epoch, archivedEnsembles }
   }
 }
 

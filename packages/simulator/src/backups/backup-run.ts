@@ -58,7 +58,7 @@ export async function simulateWithBackups(
     let { restoration } = last
     if (result.violation !== undefined || restoration === undefined) break
     // The manual asks for --epoch if a restored ensemble has left no backups.
-    if (![...site.ensembleByHistory.values()].includes(number - 1))
+    if (!restoration.archivedEnsembles.has(number - 1))
       restoration = {
         ...restoration,
         epoch: Math.max(restoration.epoch, highestEpoch + restoreEpochMargin),
