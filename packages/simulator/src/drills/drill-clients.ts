@@ -9,7 +9,7 @@ import { usPerMs } from '../world.ts'
 import type { DrillBed } from './drill-bed.ts'
 
 /** Longer than any bound of `service-recovery`. */
-const patienceMs = 29_000
+const patienceMs = 35_000
 
 export class DrillClients {
   readonly #bed: DrillBed

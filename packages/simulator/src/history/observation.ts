@@ -194,6 +194,8 @@ export interface VoteSent {
   readonly server: string
   readonly candidate: string
   readonly epoch: number
+  /** Set for the checkers that see all partition groups. */
+  readonly group?: number
 }
 
 /** A Raft or Paxos server has told the leader of this epoch that its log is durable up to `zxid`. */

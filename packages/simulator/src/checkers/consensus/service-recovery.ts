@@ -17,6 +17,8 @@ const syncCount = 17
  */
 const dataGroupSyncCount = 6
 const roundTripCount = 40
+/** On long links, Raft and Paxos can split the vote repeatedly (ADR 83). The bound has room for one split vote, and grows for two more. */
+const splitVotes = { roundTripMsMin: 100, addedMs: 3_000, addedCountMax: 2 }
 
 /**
  * Once a quorum can communicate, each of its servers completes writes within a bound that depends only on the delays of the disks and the
@@ -24,7 +26,10 @@ const roundTripCount = 40
  */
 export class ServiceRecovery implements Checker {
   readonly name = 'service-recovery'
-  readonly reads: Checker['reads'] = ['serviceDue', 'replied', 'ended']
+  readonly reads: Checker['reads'] = ['serviceDue', 'voteSent', 'replied', 'ended']
+  /** By group and epoch. */
+  readonly #candidatesByElection = new Map<string, Set<string>>()
+  #areLinksLong = false
   #writes: ServiceDue['writes'] = []
   #cause = ''
   #sinceUs = 0
@@ -33,22 +38,34 @@ export class ServiceRecovery implements Checker {
   observe(observation: Observation, atUs: number): string | undefined {
     const [missing] = this.#writes
     const waitedMs = Math.floor((atUs - this.#sinceUs) / usPerMs)
-    if (missing !== undefined && waitedMs > this.#boundMs)
-      return `${missing.server} has completed no write to ${missing.path} for ${waitedMs} ms after ${this.#cause}; the bound is ${this.#boundMs} ms`
+    const boundMs = this.#boundMs + this.#splitVotesMs
+    if (missing !== undefined && waitedMs > boundMs)
+      return `${missing.server} has completed no write to ${missing.path} for ${waitedMs} ms after ${this.#cause}; the bound is ${boundMs} ms`
     if (observation.type === 'serviceDue') {
       const { writes, cause, syncMs, roundTripMs } = observation
       this.#writes = writes
       this.#cause = cause
       this.#sinceUs = atUs
+      this.#areLinksLong = roundTripMs >= splitVotes.roundTripMsMin
+      this.#candidatesByElection.clear()
       const addedCount = writes.some(({ path }) => unitOf(path) !== undefined)
         ? dataGroupSyncCount
         : 0
       this.#boundMs = timersMs + (syncCount + addedCount) * syncMs + roundTripCount * roundTripMs
+    } else if (observation.type === 'voteSent' && this.#areLinksLong) {
+      const election = `${observation.group ?? 0} ${observation.epoch}`
+      const candidates = this.#candidatesByElection.get(election) ?? new Set()
+      this.#candidatesByElection.set(election, candidates.add(observation.candidate))
     } else if (observation.type === 'replied' && observation.err === ErrorCode.Ok) {
       const { client, operation } = observation
       if (operation?.type !== 'setData') return undefined
       this.#writes = this.#writes.filter((it) => it.client !== client || it.path !== operation.path)
     }
     return undefined
+  }
+
+  get #splitVotesMs(): number {
+    const count = [...this.#candidatesByElection.values()].filter(({ size }) => size > 1).length
+    return splitVotes.addedMs * Math.min(Math.max(count - 1, 0), splitVotes.addedCountMax)
   }
 }

@@ -101,6 +101,7 @@ export class PartitionCheckers {
       if (seen === undefined) return
       runner.observe(seen, checkers)
       this.#observeReplica(group, seen)
+      if (seen.type === 'voteSent') runner.world.observe({ ...seen, group })
       if (seen.type === 'retained')
         this.singleLog.observe({ ...seen, server: `${seen.server}/g${group}` })
       for (let next = cursor.next(); next !== undefined; next = cursor.next())

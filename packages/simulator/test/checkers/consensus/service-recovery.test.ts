@@ -43,3 +43,18 @@ test('the bound grows with the delays of the disks and the network', () => {
   assert.equal(see(reply('client1'), 6_100), undefined)
   assert.match(see(reply('client2'), 6_101)!, /the bound is 6100 ms/)
 })
+
+/** The bound after this many elections in which two candidates have got votes. */
+function boundAfterSplitVotes(count: number, roundTripMs: number): number {
+  const see = afterOutage({ roundTripMs })
+  for (let epoch = 1; epoch <= count; epoch++)
+    for (const server of ['server1', 'server2'])
+      see({ type: 'voteSent', server, candidate: server, epoch }, 0)
+  return Number(/the bound is (\d+)/.exec(see({ type: 'ended' }, 60_000)!)![1])
+}
+
+test('the second and the third split vote extend the bound, but only on long links', () => {
+  const bounds = [1, 2, 3, 4].map((count) => boundAfterSplitVotes(count, 100))
+  assert.deepEqual(bounds, [8_000, 11_000, 14_000, 14_000])
+  assert.equal(boundAfterSplitVotes(3, 10), 4_400)
+})
