@@ -166,6 +166,15 @@ test('memberships: only voters lead, and none leads on without its vote', () => 
   )
 })
 
+test('memberships: a server that has only logged its removal may be elected, but delivers nothing more', () => {
+  const unaware = [...reconfigures(1, 2), has('server3', epoch, lines(1, 2, 3))]
+  assert.equal(judge(...unaware, restart('server3')), undefined)
+  assert.match(judge(...unaware, leads('server3', 2, 0))!, /not a voter/)
+  const txn = txnOf(2 * epoch + 1, createBody('/a'), 2)
+  const goesOn = [on('server3', proposed(txn)), on('server3', applied(txn))]
+  assert.match(judge(...unaware, restart('server3'), ...goesOn)!, /after losing its vote/)
+})
+
 test('memberships: a leader that starts after its successor is judged by the memberships of its time', () => {
   const inherited = reconfigures(1, 2).slice(0, -1)
   const logged = ['server2', 'server3'].map((server) => on(server, inherited.at(-1)!))

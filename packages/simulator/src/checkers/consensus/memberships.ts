@@ -22,8 +22,8 @@ import type { Checker } from '../checker.ts'
  * 2. Versions increase on each server, except that a restart may go back to what was durable, and a lost disk to the beginning.
  * 3. Every membership after the first comes from a transaction that is committed when the membership becomes active. A new Raft or Paxos
  *    leader activates it immediately before it starts to serve, and the checker sees the commit only then.
- * 4. A Zab leader is a voter of the last membership, or of a later one in its own history. A Raft or Paxos server may be elected without
- *    knowing that its removal is committed, and then counts as removed.
+ * 4. A Zab leader is a voter of the last membership, or of a later one in its own history. If its history has its removal, it may be
+ *    elected without knowing that this is committed. So may any Raft or Paxos server. Such a leader counts as removed.
  * 5. A Zab leader delivers nothing after the transaction that removes its vote. A Raft or Paxos leader still commits what is in flight,
  *    with a quorum of the new configuration, but proposes nothing more.
  */
@@ -106,7 +106,7 @@ export class Memberships implements Checker {
       : `${server} disagrees with ${known.server} about membership ${version}: ${text}`
   }
 
-  #leaderStarted({ server, epoch }: TermStarted): string | undefined {
+  #leaderStarted({ server, epoch, lastZxid }: TermStarted): string | undefined {
     const first = this.#firstTexts.get(server)
     this.#inForce ??= first === undefined ? undefined : electorateOf(first)
     if (this.#inForce === undefined) return undefined
@@ -118,10 +118,17 @@ export class Memberships implements Checker {
       this.#leaders.set(server, this.#inForce.voters.includes(server) ? 'voter' : 'removed')
       return undefined
     }
-    this.#leaders.set(server, 'voter')
-    return choices.some(({ voters }) => voters.includes(server))
+    const isVoter = choices.some(({ voters }) => voters.includes(server))
+    const { version } = choices.at(-1)!
+    this.#leaders.set(server, isVoter ? 'voter' : 'removed')
+    return isVoter || (version <= lastZxid && this.#believesItVotes(server))
       ? undefined
-      : `${server} leads epoch ${epoch} but is not a voter in membership ${formatZxid(choices.at(-1)!.version)}`
+      : `${server} leads epoch ${epoch} but is not a voter in membership ${formatZxid(version)}`
+  }
+
+  #believesItVotes(server: string): boolean {
+    const active = this.#texts.get(this.#versions.get(server)?.toString(16) ?? '')
+    return active !== undefined && electorateOf(active.text).voters.includes(server)
   }
 
   #applied({ server, zxid, txn }: Applied): string | undefined {
