@@ -105,7 +105,7 @@ test('applied-once: the numbers of sequential names grow', () => {
   assert.match(judged(appliedOnce, names(1, 5, 2))!, /assigned after number 5/)
 })
 
-test('applied-once: sequential names are given out once, versions grow by one', () => {
+test('applied-once: a parent gives out each sequence number once, versions grow by one', () => {
   const name = '/queue/item-0000000001'
   const remove = { type: OpCode.delete, path: name }
   const twice = [
@@ -113,7 +113,13 @@ test('applied-once: sequential names are given out once, versions grow by one', 
     applied(txnOf(2, remove)),
     applied(txnOf(3, createBody(name))),
   ]
-  assert.match(judged(appliedOnce, twice)!, /assigned twice/)
+  assert.match(judged(appliedOnce, twice)!, /was assigned after number 1/)
+  const underNewParent = [
+    ...twice.slice(0, 2),
+    applied(txnOf(3, createBody('/queue'))),
+    applied(txnOf(4, createBody(name))),
+  ]
+  assert.equal(judged(appliedOnce, underNewParent), undefined)
   const jump = [applied(txnOf(1, createBody('/x'))), applied(txnOf(2, setBody('/x', 2)))]
   assert.match(judged(appliedOnce, jump)!, /from 0 to 2/)
 })

@@ -10,7 +10,7 @@ const sequential = /-(\d{10})$/
  * No write takes effect twice.
  *
  * 1. A request (session and xid) has one committed transaction.
- * 2. A sequential name is assigned only once, and the numbers under one parent increase.
+ * 2. The sequence numbers under one parent increase, until that parent is created again.
  * 3. The versions of a node grow by one.
  */
 export class AppliedOnce implements Checker {
@@ -19,7 +19,6 @@ export class AppliedOnce implements Checker {
   readonly #cursor: CommittedCursor
   /** By session and xid. */
   readonly #requests = new Map<SessionId, Map<number, Zxid>>()
-  readonly #sequentialPaths = new Set<string>()
   readonly #lastNumbers = new Map<string, number>()
   readonly #versions = new Map<string, number>()
 
@@ -79,8 +78,6 @@ export class AppliedOnce implements Checker {
     const digits = sequential.exec(path)?.[1]
     // The locking queue names each lock node after its item, so these digits are not a new sequence number.
     if (digits === undefined || path.includes('/taken/')) return undefined
-    if (this.#sequentialPaths.has(path)) return `the sequential name ${path} was assigned twice`
-    this.#sequentialPaths.add(path)
     const parent = parentOf(path)
     const last = this.#lastNumbers.get(parent) ?? -1
     const number = Number(digits)
