@@ -1,4 +1,4 @@
-import { ErrorCode, OpCode, type Stat, utf8Decode, type Zxid } from '@quorate/protocol'
+import { ErrorCode, OpCode, type Stat, type Zxid } from '@quorate/protocol'
 import { textOf } from '../client/operation-codec.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { ModelNode } from '../history/model-tree.ts'
@@ -63,7 +63,7 @@ export class ReadState implements Checker {
     if (node === undefined) return `${path} is returned but does not exist`
     const { data, stat, children } = answer
     return (
-      (data === undefined || isSameData(data, node.data)
+      (data === undefined || data === node.data
         ? undefined
         : `the data of ${path} is ${data}, which does not match version ${node.version}`) ??
       (stat === undefined ? undefined : statProblem(path, node, stat)) ??
@@ -84,19 +84,6 @@ export class ReadState implements Checker {
     )
     return stranger === undefined ? undefined : `${path} has no child ${stranger}`
   }
-}
-
-/**
- * Whether `text` is the UTF-8 decoding of `bytes`, which has one character per byte. Nearly all data is ASCII, for which the two strings
- * are equal. Other data, such as binary numbers, is decoded before the comparison.
- */
-function isSameData(text: string, bytes: string | null): boolean {
-  if (bytes === null || text.length > bytes.length) return false
-  return text === (/[\u0080-\uffff]/.test(text) ? utf8Decode(bytesOf(bytes)) : bytes)
-}
-
-function bytesOf(chars: string): Uint8Array {
-  return Uint8Array.from(chars, (char) => char.charCodeAt(0))
 }
 
 /** Splits the reply to a multiRead into one reply per part. Any other reply is returned unchanged. */

@@ -62,9 +62,8 @@ const shown = (text: string, bytes: readonly number[]): string | undefined =>
 
 test('read-state: data are compared as bytes, whatever text they are', () => {
   assert.equal(shown('ab', [0x61, 0x62]), undefined)
-  assert.equal(shown('aé', [0x61, 0xc3, 0xa9]), undefined)
-  assert.equal(shown('\0\ufffd', [0, 0xe9]), undefined)
-  assert.match(shown('é', [0xe9])!, /the data of \/x is é/)
+  assert.equal(shown('\0\x81', [0, 0x81]), undefined)
+  assert.match(shown('\0\x82', [0, 0x81])!, /does not match version 1/)
   assert.match(shown('a', [0x61, 0x62])!, /the data of \/x is a/)
   assert.match(shown('abc', [0x61, 0x62])!, /the data of \/x is abc/)
 })
