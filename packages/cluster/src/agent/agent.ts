@@ -64,6 +64,14 @@ export class Agent {
     return this.#parts.session.stop()
   }
 
+  /**
+   * The host calls this when the server stops leading or following. The next evaluation would be too late: by then a new leader may have
+   * received a change that this server decided on.
+   */
+  termEnded(): void {
+    this.#replacePilot(undefined)
+  }
+
   /** This server's copy of the registry, or undefined if it does not exist or is unreadable. */
   registry(): RegistryState | undefined {
     const registry = this.#local.read()
@@ -135,14 +143,18 @@ export class Agent {
 
   #currentPilot(): Pilot | undefined {
     if (this.#isStopped) return undefined
-    const epoch = this.#ports.leader()?.epoch
-    if (epoch === this.#pilot?.epoch) return this.#pilot
-    // A call that waits for a reconnect must not be sent later, on the strength of what an earlier term knew.
+    this.#replacePilot(this.#ports.leader()?.epoch)
+    return this.#pilot
+  }
+
+  /** @param epoch undefined if this server does not lead */
+  #replacePilot(epoch: number | undefined): void {
+    if (epoch === this.#pilot?.epoch) return
+    // A call that is held, or waits for a reconnect, must not be sent later on the strength of what an earlier term knew.
     if (this.#pilot !== undefined) void this.#parts.session.close(0)
     this.#pilot = epoch === undefined ? undefined : new Pilot(epoch, this.#parts)
     this.#failures = 0
     this.#resumeAtMs = -Infinity
-    return this.#pilot
   }
 
   #tick(): void {

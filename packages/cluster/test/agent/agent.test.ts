@@ -162,6 +162,34 @@ test('the timers restart with each term, and only the leader acts', async (t) =>
   assert.equal((await agent.leave(4)).isSafe, false)
 })
 
+test('a call of the leader fails when its term ends, and does not reach the next leader', async (t) => {
+  const { server, admin, ensemble, agent } = await start(t)
+  await server.advance(5_000)
+  server.pause()
+  const outcome = agent.withClient((client) => client.create('/decided')).catch(({ code }) => code)
+  await server.advance(10)
+  ensemble.epoch = undefined
+  agent.termEnded()
+  await server.advance(10)
+  server.resume()
+  await server.advance(1_000)
+  assert.equal(await outcome, 'Closed')
+  assert.equal(await admin.exists('/decided'), null)
+})
+
+test("a follower's call outlasts the end of a term", async (t) => {
+  const { server, ensemble, agent } = await start(t)
+  ensemble.epoch = undefined
+  await server.advance(5_000)
+  server.pause()
+  const created = agent.withClient((client) => client.create('/own-record'))
+  agent.termEnded()
+  await server.advance(10)
+  server.resume()
+  await server.advance(1_000)
+  assert.equal(await created, '/own-record')
+})
+
 test('a connected member without an agent suspends autopilot', async (t) => {
   const { server, registry, ensemble, agent } = await start(t)
   await registry.update((state) => withMember(state, { id: 2, state: 'active' }))

@@ -89,6 +89,11 @@ export class JoiningServer extends EnsembleServer {
     this.#origin = 'join'
   }
 
+  override termEnded(): void {
+    super.termEnded()
+    this.#agent?.termEnded()
+  }
+
   protected override nameOf(serverId: number): string {
     const member = this.memberships.flatMap(({ memberById }) => memberById.get(serverId) ?? [])[0]
     return member?.quorumAddresses[0]?.host ?? this.#ensemble.nameOf(serverId)

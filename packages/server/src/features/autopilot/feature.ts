@@ -21,6 +21,7 @@ export async function autopilotFeature(core: ServerCore): Promise<FeatureWith<Au
   const load = policy && hostLoadAgent({ ...host, policy, agent, shedding })
   return {
     view: { autopilot: agent, load },
+    observer: { termEnded: () => agent.termEnded() },
     start() {
       agent.start()
       load?.start()
