@@ -43,8 +43,8 @@ export class WatchRouter {
   readonly #session: ClientSession
   /** The paths of the recursive watches above units. Each is set in all groups that have units. */
   readonly #recursivePaths = new Set<string>()
-  #areHandoversSuspended = false
-  #isSettingRecursive = false
+  /** What the request that is setting watches in groups has to set. No handover starts meanwhile. */
+  #setting: 'nothing' | 'recursive watches' | 'other watches' = 'nothing'
   #adoptionCount = 0
   /** Why the last lane was lost. */
   #lossReason = ''
@@ -56,7 +56,7 @@ export class WatchRouter {
 
   /** Whether a recursive watch above units is being set. See invariant 4. */
   get isSettingRecursive(): boolean {
-    return this.#isSettingRecursive
+    return this.#setting === 'recursive watches'
   }
 
   beginHandover(source: GroupLane, handover: Handover): void {
@@ -163,19 +163,17 @@ export class WatchRouter {
 
   *#suspendHandovers({ setsRecursive }: { readonly setsRecursive: boolean }): Task {
     if (setsRecursive) yield* this.#session.tasks.until(() => this.#order.handoverCount === 0)
-    assertInvariant(!this.#areHandoversSuspended, 'one request at a time sets watches in groups')
-    this.#areHandoversSuspended = true
-    this.#isSettingRecursive = setsRecursive
+    assertInvariant(this.#setting === 'nothing', 'one request at a time sets watches in groups')
+    this.#setting = setsRecursive ? 'recursive watches' : 'other watches'
   }
 
   #resumeHandovers(): void {
-    this.#areHandoversSuspended = false
-    this.#isSettingRecursive = false
+    this.#setting = 'nothing'
   }
 
   /** Sets watches that the root group already has in all data groups. */
   *#spread(allPaths: readonly string[]): Task {
-    assertInvariant(this.#areHandoversSuspended, 'no handover starts while watches are being set')
+    assertInvariant(this.#setting !== 'nothing', 'no handover starts while watches are being set')
     const { lanes, tasks, shared } = this.#session
     // A new group must receive an older watch by handover, with the events that it has missed.
     const paths = allPaths.filter((path) => !this.#recursivePaths.has(path))
@@ -208,7 +206,7 @@ export class WatchRouter {
   *#carryOutAll(): Task {
     const order = this.#order
     for (let next = order.oldestHandover; next !== undefined; next = order.oldestHandover) {
-      yield* this.#session.tasks.until(() => !this.#areHandoversSuspended)
+      yield* this.#session.tasks.until(() => this.#setting === 'nothing')
       yield* this.#carryOut(next)
       order.handoverEnded(next)
     }

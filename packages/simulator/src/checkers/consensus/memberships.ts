@@ -22,8 +22,8 @@ import type { Checker } from '../checker.ts'
  * 2. Versions increase on each server, except that a restart may go back to what was durable, and a lost disk to the beginning.
  * 3. Every membership after the first comes from a transaction that is committed when the membership becomes active. A new Raft or Paxos
  *    leader activates it immediately before it starts to serve, and the checker sees the commit only then.
- * 4. A Zab leader is a voter of the last membership, or of a later one in its own history. If its history has its removal, it may be
- *    elected without knowing that this is committed. So may any Raft or Paxos server. Such a leader counts as removed.
+ * 4. A Zab leader is a voter of the last membership, or of a later one in its own history. The exception is a server that has logged its
+ *    removal without knowing that it is committed. Raft and Paxos may elect any removed server. In both cases the leader counts as removed.
  * 5. A Zab leader delivers nothing after the transaction that removes its vote. A Raft or Paxos leader still commits what is in flight,
  *    with a quorum of the new configuration, but proposes nothing more.
  */
@@ -127,8 +127,11 @@ export class Memberships implements Checker {
   }
 
   #believesItVotes(server: string): boolean {
-    const active = this.#texts.get(this.#versions.get(server)?.toString(16) ?? '')
-    return active !== undefined && electorateOf(active.text).voters.includes(server)
+    const version = this.#versions.get(server)
+    if (version === undefined) return false
+    const text =
+      version === 0 ? this.#firstTexts.get(server) : this.#texts.get(version.toString(16))?.text
+    return text !== undefined && electorateOf(text).voters.includes(server)
   }
 
   #applied({ server, zxid, txn }: Applied): string | undefined {

@@ -22,7 +22,8 @@ const splitVotes = { roundTripMsMin: 100, addedMs: 3_000, addedCountMax: 2 }
 
 /**
  * Once a quorum can communicate, each of its servers completes writes within a bound that depends only on the delays of the disks and the
- * network. The kind and the length of the preceding fault do not matter. The bound assumes the default timeouts.
+ * network, and on the number of split votes. The kind and the length of the preceding fault do not matter. The bound assumes the default
+ * timeouts.
  */
 export class ServiceRecovery implements Checker {
   readonly name = 'service-recovery'

@@ -15,9 +15,9 @@ interface Cause extends Omit<Outage, 'type'> {
 /**
  * A real client loses a lock, leadership or session only if the faults give a cause. Its own workload is never one.
  *
- * A cause is an outage of at least half the client's session timeout that has ended at most two timeouts ago. The end of a server's term
- * counts as a short outage, and the whole phase of random faults as a long one. A local session needs no cause, because it ends whenever its
- * client changes servers.
+ * A cause is an outage of at least half the client's session timeout that has ended at most two timeouts ago. Without partitions, the end of
+ * a server's term counts as a short outage. The whole phase of random faults counts as a long one. A local session needs no cause, because
+ * it ends whenever its client changes servers.
  */
 export class NeedlessLosses implements Checker {
   readonly name = 'needless-losses'

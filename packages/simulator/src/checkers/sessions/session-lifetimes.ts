@@ -41,7 +41,8 @@ const heardMax = 200
  * Sessions expire on time, and not early.
  *
  * 1. A leader or a standalone server expires a session only if it has itself received nothing from the session for its timeout. Data
- *    waiting in the sockets of a paused process counts as received. (Activity that a learner saw may never have reached the leader.)
+ *    waiting in the sockets of a paused process counts as received, but messages behind a request to close the session do not. (Activity
+ *    that a learner saw may never have reached the leader.)
  * 2. A leader expires no session until it has led for that session's timeout, because a new leader restarts all timeouts.
  * 3. After the faults have ended, a leader does not expire a session that another server has heard from within the timeout, if that server
  *    was in sync for the whole time.
