@@ -98,8 +98,10 @@ class StepCrashRun {
   /** Moves the subtree. If the step under test occurs only in a failed move, this also makes the move fail. */
   async #move(): Promise<void> {
     const bed = this.#bed
-    if (this.#step === 'thaw' || this.#step === 'unseal')
-      this.#once('drain', () => bed.endSession(this.#owner.session!))
+    const endOwner = (): void => bed.endSession(this.#owner.session!)
+    if (this.#step === 'thaw') this.#once('drain', endOwner)
+    // Before the seal, the close could delete the ephemeral from the copy, which would then be discarded instead of unsealed.
+    if (this.#step === 'unseal') this.#once('compare', endOwner)
     if (this.#step === 'abort' || this.#step === 'discard') {
       const hostsOf = (group: number): readonly number[] =>
         bed.history.groupRecords.get(group)!.hosts
