@@ -19,6 +19,7 @@ import {
   proposed,
   recovered,
   replied,
+  session,
   setBody,
   setX,
   statOf,
@@ -189,4 +190,22 @@ test('write-order: the writes of a session take effect in the order of their xid
   assert.match(after(setBody('/x', 2), 4)!, /request 4 .* after its later request 5/)
   assert.equal(after(setBody('/x', 2), 4, 0x200n as SessionId), undefined)
   assert.equal(after({ type: OpCode.error, err: ErrorCode.SessionMoved }, 4), undefined)
+})
+
+/** The verdict on the close with xid 4 after request 5. */
+const afterLateClose = (isApache: boolean): string | undefined =>
+  judged(writeOrder, [
+    applied(txnOf(1, setX1, 5)),
+    {
+      type: 'zabPacketSent',
+      isApache,
+      isFromLearner: true,
+      subject: { op: OpCode.closeSession, session, cxid: 4 },
+    },
+    applied(txnOf(2, { type: OpCode.closeSession, paths: [] }, 4)),
+  ])
+
+test('write-order: only a close through an Apache ZooKeeper learner may follow a later write', () => {
+  assert.equal(afterLateClose(true), undefined)
+  assert.match(afterLateClose(false)!, /request 4 .* after its later request 5/)
 })
