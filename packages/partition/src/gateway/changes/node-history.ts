@@ -146,7 +146,8 @@ class HistoryReader {
     }
     const request = requestFrame(OpCode.getData, pathWatchRequest, { path, watch: false })
     const reply = yield* askOwner(this.#session, unit, request)
-    if (errorOf(reply) !== ErrorCode.Ok) return []
+    // The group checks only the ACL, and the reader may have lost its grant while it waited.
+    if (errorOf(reply) !== ErrorCode.Ok || !this.#session.connection.isGranted(path)) return []
     const { data: value, stat } = replyBody(getDataResponse, reply)
     const writer = { session: 0n as SessionId, address: '', identities: [] }
     const head = { type: ChangeType.existing, flags: 0, zxid: stat.mzxid, timeMs: stat.mtime }

@@ -4,9 +4,15 @@ import { test } from 'node:test'
 import {
   Capability,
   ChangeStatus,
+  decode,
   emptySubtreePage,
   encode,
+  getDataResponse,
+  historyPage,
+  historyRequest,
   OpCode,
+  stat,
+  statLength,
   subtreeHistoryRequest,
   subtreePage,
   utf8Encode,
@@ -60,4 +66,24 @@ test('a page is built again if its reader has lost the grant meanwhile', () => {
 
 test("an edit that does not change the reader's access costs no further call", () => {
   assert.deepEqual(readDuringEdit(['/t/a', '/t/b']), { callCount: 1, hidesLaterChange: false })
+})
+
+/** The number of records in the history of `/t/a`, which has no changes. The grants are replaced while its present state is read. */
+function presentStatesAfterEdit(paths: readonly string[]): number {
+  const bed = new GatewayBed()
+  bed.accessPolicy = granting(noRules, ['/t/a'], 2)
+  const client = bed.connect({ capabilities: Capability.changes })
+  const page = { status: ChangeStatus.ok, beginsAtZxid: 9, beginsAtMs: 9, next: null, records: [] }
+  const payload = encode(historyPage, page)
+  bed.groups.outcomes['readHistory'] = [{ ok: true, value: { departed: [] }, payload }]
+  client.send(OpCode.getHistory, encode(historyRequest, { path: '/t/a', before: null, limit: 10 }))
+  bed.accessPolicy = granting(bed.accessPolicy.rules, paths, 3)
+  const node = { data: Uint8Array.of(1), stat: decode(stat, new Uint8Array(statLength)) }
+  bed.lane(1).reply(0, encode(getDataResponse, node))
+  return client.takeReply(historyPage).body.records.length
+}
+
+test("a history has the node's present state only if its reader still has the grant", () => {
+  assert.equal(presentStatesAfterEdit(['/t/a', '/t/b']), 1)
+  assert.equal(presentStatesAfterEdit([]), 0)
 })
