@@ -5,7 +5,7 @@
  * 1. A lane's replies and events keep their order, except that events of an adopted unit overtake held replies about other units.
  * 2. A reply waits for a barrier on every other lane with watches, for the events that it brings, and for all pending handovers.
  * 3. The events of a unit that has arrived wait for its events from the groups that it was in before, and for the adoption of its
- *    watches. The events that those have missed are then merged with the others by zxid.
+ *    watches. The events that those have missed are then merged with the others in the order of their changes.
  * 4. Handovers end in the order in which they began.
  *
  * This part only decides. The connection takes each item that no longer has to wait, and passes it on.
@@ -14,9 +14,17 @@ import { assertInvariant, ErrorCode, readLong } from '@quorate/protocol'
 import { Queue } from '@quorate/replica'
 import type { StatZxid } from '../../model/records.ts'
 import type { Arrival, Handover } from '../../ports/groups.ts'
-import { copyOf, errorOf, eventPathOf, isLaneError, zxidAt } from '../routing/frames.ts'
+import {
+  copyOf,
+  errorOf,
+  eventPathOf,
+  eventTypeOf,
+  isLaneError,
+  zxidAt,
+} from '../routing/frames.ts'
 import type { Moment } from '../routing/request.ts'
 import type { ClientSession } from './client-session.ts'
+import { inCommitOrder, type UnitEvent } from './event-merge.ts'
 import type { GroupLane } from './lanes.ts'
 import type { RequestQueue } from './request-queue.ts'
 import type { Task } from './tasks.ts'
@@ -28,6 +36,11 @@ export type Held =
   | { readonly kind: 'released'; readonly handover: Handover }
   | { readonly kind: 'arrived'; readonly arrival: Arrival; readonly receivedAt: Moment }
   | { readonly kind: 'dropped' }
+
+interface HeldEvent extends UnitEvent {
+  readonly held: Held
+  readonly unit: string
+}
 
 export class ReleaseOrder {
   readonly #requests: RequestQueue
@@ -190,14 +203,27 @@ export class ReleaseOrder {
 
   /** Sorts each unit's events among their own places. A recursive watch above the unit may have brought later ones before the adoption. */
   #withEventsInOrder(items: readonly Held[]): readonly Held[] {
-    const units = items.map((held) => (zxidOf(held) > 0 ? this.#unitOf(held) : undefined))
-    const eventsByUnit = Map.groupBy(items, (_held, at) => units[at])
-    eventsByUnit.delete(undefined)
-    for (const [unit, events] of eventsByUnit)
-      eventsByUnit.set(unit, events.toSorted((a, b) => zxidOf(a) - zxidOf(b)).toReversed())
-    return units.map((unit, at) =>
-      unit === undefined ? items[at]! : eventsByUnit.get(unit)!.pop()!,
+    const events = items.map((held) => this.#unitEventOf(held))
+    const eventsByUnit = Map.groupBy(
+      events.filter((event) => event !== undefined),
+      ({ unit }) => unit,
     )
+    for (const [unit, own] of eventsByUnit) eventsByUnit.set(unit, inCommitOrder(own).toReversed())
+    return events.map((event, at) =>
+      event === undefined ? items[at]! : eventsByUnit.get(event.unit)!.pop()!.held,
+    )
+  }
+
+  /** Undefined unless it is an event that reports a transaction in a unit. */
+  #unitEventOf(held: Held): HeldEvent | undefined {
+    if (held.kind !== 'event') return undefined
+    const { frame } = held
+    const { patterns, environment } = this.#session.shared
+    const zxid = readLong(frame, zxidAt)
+    const path = eventPathOf(frame, 0, frame.length, environment.platform)
+    const unit = patterns.unitOf(path)
+    if (zxid <= 0 || unit === undefined) return undefined
+    return { held, unit, zxid, path, type: eventTypeOf(frame, 0) }
   }
 
   #showsNoData(reply: Uint8Array): boolean {
@@ -273,11 +299,6 @@ export class ReleaseOrder {
     const { patterns, environment } = this.#session.shared
     return patterns.unitOf(eventPathOf(held.frame, 0, held.frame.length, environment.platform))
   }
-}
-
-/** Not positive unless it is an event that reports a transaction. */
-function zxidOf(held: Held): number {
-  return held.kind === 'event' ? readLong(held.frame, zxidAt) : 0
 }
 
 const itemOverheadBytes = 128
