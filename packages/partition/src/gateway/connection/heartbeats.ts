@@ -3,7 +3,7 @@
  * wait behind that request.
  *
  * 1. A heartbeat is sent only after a sixth of the session timeout without a reply, so a short wait causes none.
- * 2. No heartbeat is sent while the root group is unavailable, because the session may be expiring.
+ * 2. A heartbeat waits while the root group is unavailable, because the session may be expiring.
  * 3. Further heartbeats are more than a third of the timeout apart. kazoo 2.8 pings only after that much silence, and would lose its session.
  * 4. A connection has at most one timer, however many of its requests are held.
  */
@@ -46,7 +46,8 @@ export class Heartbeats {
     while (this.#isOwed) {
       this.#hasReplied = false
       yield* session.tasks.sleep(Math.ceil(session.timeoutMs * pause))
-      const isDue = !this.#hasReplied && session.isServed
+      yield* session.tasks.until(() => session.isServed)
+      const isDue = !this.#hasReplied
       if (isDue) this.#output.heartbeat()
       pause = isDue ? laterPause : firstPause
     }
