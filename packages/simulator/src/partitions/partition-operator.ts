@@ -5,6 +5,7 @@
 import type { GroupId } from '@quorate/partition'
 import { ErrorCode } from '@quorate/protocol'
 import { superCredentials } from '../client/super-user.ts'
+import type { Endpoint } from '../network/endpoint.ts'
 import type { Prng } from '../prng.ts'
 import { tenantUnits } from '../workload/tenants.ts'
 import { usPerMs } from '../world.ts'
@@ -14,10 +15,15 @@ import type { PartitionedEnsemble } from './partitioned-ensemble.ts'
 import { lastingUnits, passingUnits } from './workload/areas.ts'
 import type { Burst, Bursts } from './workload/bursts.ts'
 
+/** The limit for overlapping delays of one link. A longer one is a fault: it can make a client with the shortest timeout leave. */
+const delayMsMax = 120
+
 export class PartitionOperator {
   readonly #ensemble: PartitionedEnsemble
   readonly #random: Prng
   readonly #clients: readonly ScriptedClient[]
+  /** Each link's latest period of delay. */
+  readonly #delays = new WeakMap<Endpoint, { sinceUs: number; untilUs: number }>()
   #burst: Burst | undefined
 
   /** @param clients the clients that the operator may reconnect, and whose sessions it may end */
@@ -38,13 +44,8 @@ export class PartitionOperator {
       { what: 'ends a session', countMax: random.pick([0, 1, 2]), act: () => this.#endSession() },
       { what: 'changes a leader', countMax: random.pick([0, 1, 1]), act: () => this.#elect() },
     ]
-    const plan = (delayMsMax: number, { what, act }: (typeof actions)[number]): void => {
-      this.#ensemble.runner.scheduler.after(
-        random.below(delayMsMax * usPerMs),
-        'operator',
-        what,
-        act,
-      )
+    const plan = (withinMs: number, { what, act }: (typeof actions)[number]): void => {
+      this.#ensemble.runner.scheduler.after(random.below(withinMs * usPerMs), 'operator', what, act)
     }
     // Subtree moves and session closes have short steps, so an action at a random time would rarely fall between two steps.
     const stepChance = random.pick([0, 0.05, 0.15])
@@ -118,11 +119,9 @@ export class PartitionOperator {
     const area = this.#burst && random.pick(this.#burst.areas)
     const record = area === undefined ? undefined : ensemble.history.unitRecords.get(area)
     const group = random.pick([record?.group ?? 0, record?.move?.to ?? record?.group ?? 0])
-    ensemble.lag(
-      random.pick(ensemble.machines),
-      random.chance(0.2) ? 0 : group,
-      random.between(10, 60),
-    )
+    const { serverId } = random.pick(ensemble.machines)
+    const link = ensemble.traffic.leaderLinkOf(serverId, random.chance(0.2) ? 0 : group)
+    this.#delay(link, random.between(10, 60))
   }
 
   /** Stalls one connection between servers, which may delay acknowledgements, forwarded writes or routed client requests. */
@@ -133,7 +132,18 @@ export class PartitionOperator {
     if (connections.length === 0) return
     const near = this.#random.pick(connections)
     const end = this.#random.chance(0.5) ? near : near.peer
-    end?.stall(this.#random.between(10, 80) * usPerMs)
+    if (end !== undefined) this.#delay(end, this.#random.between(10, 80))
+  }
+
+  #delay(end: Endpoint | undefined, durationMs: number): void {
+    if (end === undefined) return
+    const { nowUs } = this.#ensemble.runner.scheduler
+    const last = this.#delays.get(end)
+    const sinceUs = last !== undefined && last.untilUs >= nowUs ? last.sinceUs : nowUs
+    const untilUs = nowUs + durationMs * usPerMs
+    if (untilUs - sinceUs > delayMsMax * usPerMs) return
+    this.#delays.set(end, { sinceUs, untilUs })
+    end.stall(durationMs * usPerMs)
   }
 
   #reconnect(): void {
