@@ -16,6 +16,8 @@ const syncCount = 17
  * transactions of its attachment, another barrier and the write.
  */
 const dataGroupSyncCount = 6
+/** An observer master synchronises its observers only once it serves, so their epoch and their snapshot come after the election. */
+const relaySyncCount = 6
 const roundTripCount = 40
 /** On long links, Raft and Paxos can split the vote repeatedly (ADR 83). The bound has room for one split vote, and grows for two more. */
 const splitVotes = { roundTripMsMin: 100, addedMs: 3_000, addedCountMax: 2 }
@@ -27,9 +29,21 @@ const splitVotes = { roundTripMsMin: 100, addedMs: 3_000, addedCountMax: 2 }
  */
 export class ServiceRecovery implements Checker {
   readonly name = 'service-recovery'
-  readonly reads: Checker['reads'] = ['serviceDue', 'voteSent', 'replied', 'ended']
+  readonly reads: Checker['reads'] = [
+    'serviceDue',
+    'termStarted',
+    'termEnded',
+    'syncPlanned',
+    'voteSent',
+    'replied',
+    'ended',
+  ]
   /** By group and epoch. */
   readonly #candidatesByElection = new Map<string, Set<string>>()
+  readonly #followers = new Set<string>()
+  /** The observers that a follower has synchronised since service was due. */
+  readonly #relayed = new Set<string>()
+  #relayMs = 0
   #areLinksLong = false
   #writes: ServiceDue['writes'] = []
   #cause = ''
@@ -37,22 +51,17 @@ export class ServiceRecovery implements Checker {
   #boundMs = 0
 
   observe(observation: Observation, atUs: number): string | undefined {
-    const [missing] = this.#writes
     const waitedMs = Math.floor((atUs - this.#sinceUs) / usPerMs)
-    const boundMs = this.#boundMs + this.#splitVotesMs
-    if (missing !== undefined && waitedMs > boundMs)
-      return `${missing.server} has completed no write to ${missing.path} for ${waitedMs} ms after ${this.#cause}; the bound is ${boundMs} ms`
-    if (observation.type === 'serviceDue') {
-      const { writes, cause, syncMs, roundTripMs } = observation
-      this.#writes = writes
-      this.#cause = cause
-      this.#sinceUs = atUs
-      this.#areLinksLong = roundTripMs >= splitVotes.roundTripMsMin
-      this.#candidatesByElection.clear()
-      const addedCount = writes.some(({ path }) => unitOf(path) !== undefined)
-        ? dataGroupSyncCount
-        : 0
-      this.#boundMs = timersMs + (syncCount + addedCount) * syncMs + roundTripCount * roundTripMs
+    const late = this.#writes.find(({ server }) => waitedMs > this.#boundMsOf(server))
+    if (late !== undefined)
+      return `${late.server} has completed no write to ${late.path} for ${waitedMs} ms after ${this.#cause}; the bound is ${this.#boundMsOf(late.server)} ms`
+    if (observation.type === 'serviceDue') this.#begin(observation, atUs)
+    else if (observation.type === 'termStarted') {
+      if (observation.role === 'following') this.#followers.add(observation.server)
+      else this.#followers.delete(observation.server)
+    } else if (observation.type === 'termEnded') this.#followers.delete(observation.server)
+    else if (observation.type === 'syncPlanned') {
+      if (this.#followers.has(observation.server)) this.#relayed.add(observation.learner)
     } else if (observation.type === 'voteSent' && this.#areLinksLong) {
       const election = `${observation.group ?? 0} ${observation.epoch}`
       const candidates = this.#candidatesByElection.get(election) ?? new Set()
@@ -63,6 +72,24 @@ export class ServiceRecovery implements Checker {
       this.#writes = this.#writes.filter((it) => it.client !== client || it.path !== operation.path)
     }
     return undefined
+  }
+
+  #begin({ writes, cause, syncMs, roundTripMs }: ServiceDue, atUs: number): void {
+    this.#writes = writes
+    this.#cause = cause
+    this.#sinceUs = atUs
+    this.#areLinksLong = roundTripMs >= splitVotes.roundTripMsMin
+    this.#candidatesByElection.clear()
+    this.#relayed.clear()
+    const isPartitioned = writes.some(({ path }) => unitOf(path) !== undefined)
+    const addedCount = isPartitioned ? dataGroupSyncCount : 0
+    this.#boundMs = timersMs + (syncCount + addedCount) * syncMs + roundTripCount * roundTripMs
+    // Partitioned servers have no observer masters, but follow in some groups and lead in others.
+    this.#relayMs = isPartitioned ? 0 : relaySyncCount * syncMs
+  }
+
+  #boundMsOf(server: string): number {
+    return this.#boundMs + this.#splitVotesMs + (this.#relayed.has(server) ? this.#relayMs : 0)
   }
 
   get #splitVotesMs(): number {

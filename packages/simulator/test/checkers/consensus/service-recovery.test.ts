@@ -58,3 +58,16 @@ test('the second and the third split vote extend the bound, but only on long lin
   assert.deepEqual(bounds, [8_000, 11_000, 14_000, 14_000])
   assert.equal(boundAfterSplitVotes(3, 10), 4_400)
 })
+
+/** The bound of server2, which server3 has synchronised in this role. */
+function boundAfterSyncBy(role: string): number {
+  const see = afterOutage({ syncMs: 1_000 })
+  see({ type: 'termStarted', server: 'server3', role }, 0)
+  see({ type: 'syncPlanned', server: 'server3', learner: 'server2' }, 0)
+  see(reply('client1'), 10)
+  return Number(/the bound is (\d+)/.exec(see({ type: 'ended' }, 60_000)!)![1])
+}
+
+test('only an observer that a follower synchronises has time for a second synchronisation', () => {
+  assert.deepEqual([boundAfterSyncBy('leading'), boundAfterSyncBy('following')], [21_000, 27_000])
+})
