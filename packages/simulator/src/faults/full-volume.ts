@@ -3,6 +3,7 @@ import { treeBytesOf } from '@quorate/replica/internal'
 import {
   basesOf,
   historyFrom,
+  logsAfter,
   only,
   purgesEarly,
   resumeBytes,
@@ -89,14 +90,18 @@ function moveIn(
       disk.freeBytes = Infinity
       return
     }
-    if (isCalm)
-      world.observe({ type: 'memberAbsent', server: host.name, durationMs: (durationMs += stepMs) })
+    // The time to load does not depend on free space, and can be seconds with a slow store.
+    if (isCalm && (server.isDown || server.isServing)) durationMs += stepMs
+    if (isCalm) world.observe({ type: 'memberAbsent', server: host.name, durationMs })
     else if (habit !== 'brief') disk.freeBytes = Math.min(disk.freeBytes, leftBytes)
     if (habit === 'creeping') leftBytes = Math.floor(0.95 * leftBytes)
     if (!isCalm) disk.stall(random.below(stallUsMax))
     if (habit === 'lasting') {
       const neededBytes =
-        copyBytesOf((leader ?? server).directory) + groupBytesOf(servers) + resumeBytes
+        copyBytesOf((leader ?? server).directory) +
+        groupBytesOf(servers) +
+        rebuiltBytesOf(server) +
+        resumeBytes
       disk.freeBytes = Math.max(disk.freeBytes, neededBytes - surplusBytesOf(server))
     }
     world.scheduler.after(stepMs * usPerMs, 'neighbour', 'writes', step)
@@ -161,6 +166,14 @@ function groupBytesOf(servers: readonly Machine[]): number {
 function copyBytesOf({ replica, port }: Machine['directory']): number {
   const savedBytes = only(port.files, 'snapshot').at(-1)?.bytes() ?? 0
   return Math.max(savedBytes, replica === undefined ? 0 : treeBytesOf(replica))
+}
+
+/** A server that has removed its journal records the changes in the log after its last snapshot again, at its next start. */
+function rebuiltBytesOf({ directory: { port, replica } }: Machine): number {
+  const { files } = port
+  if (replica?.changeJournal === undefined || only(files, 'journal').length > 0) return 0
+  const baseZxid = basesOf(files, port.isStored).at(-1)?.zxid ?? 0
+  return sizeOf(logsAfter(only(files, 'log'), baseZxid))
 }
 
 /** What a stopped server can give up. It keeps two snapshots, or one while a leader repairs it. */
