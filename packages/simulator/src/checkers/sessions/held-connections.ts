@@ -25,7 +25,7 @@ interface Connection extends Attached {
   hold: Hold | undefined
   /** Whether the server has said why it closes the connection. */
   isExplained: boolean
-  /** After a reconfiguration, a server delays output that it has already committed to until the membership is on disk. */
+  /** After a reconfiguration, a server delays the output that it has committed to, and a close, until the membership is on disk. */
   hasReconfigured: boolean
 }
 
@@ -137,7 +137,7 @@ export class HeldConnections implements Checker {
         else hear(server.heardAtUs[observation.from], observation.connection, atUs)
         return undefined
       case 'ticked':
-        return overdue(server, atUs)
+        return overdue(server, this.#ending, atUs)
       case 'loaded':
       case 'synchronised':
         server.hasNewHistory ||= observation.type === 'loaded' || observation.kind === 'SNAP'
@@ -319,9 +319,12 @@ function hear(links: Map<number, Heard>, connection: number, atUs: number): void
     links.set(connection, { lastUs: atUs, previousUs })
 }
 
-function overdue({ connections }: Server, atUs: number): string | undefined {
-  for (const { connection, hold, isExplained, timeoutMs } of connections.values())
-    if (hold !== undefined && !isExplained && atUs > hold.latestUs)
+function overdue(server: Server, ending: ReadonlySet<SessionId>, atUs: number): string | undefined {
+  for (const it of server.connections.values()) {
+    const { connection, hold, timeoutMs } = it
+    const isClosing = it.isExplained || (it.hasReconfigured && ending.has(it.session))
+    if (hold !== undefined && !isClosing && atUs > hold.latestUs)
       return `still holds n${connection}, although it has had no leader for more than a third of the session timeout of ${timeoutMs} ms`
+  }
   return undefined
 }

@@ -68,6 +68,15 @@ test('held-connections: packets that waited for the disk may count as contact, b
   assert.match(after(...buffered, ...seconds(1), ticked)!, /still holds n1/)
 })
 
+test('held-connections: the close of a connection that has reconfigured may wait for the disk', () => {
+  const reconfigured = invoked(1, { type: 'reconfig', leavingServers: '3', version: -1 })
+  const expired: Observation = { type: 'sessionExpired', server, session }
+  const overdue = [ended, ...seconds(2), ticked]
+  assert.equal(after(reconfigured, expired, ...overdue), undefined)
+  assert.match(after(reconfigured, ...overdue)!, /still holds n1/)
+  assert.match(after(expired, ...overdue)!, /still holds n1/)
+})
+
 test('held-connections: a paused server releases as soon as it runs again', () => {
   assert.equal(after(ended, ...seconds(3), released('timeout'), closed, ticked), undefined)
 })
