@@ -2,7 +2,7 @@
  * Wakes the waiting streams of all connections of a gateway. However many streams wait, each group has at most one call in flight.
  *
  * 1. A listener is called after every change in its group that may concern its subject, and whenever the group is available again.
- * 2. The feed's position advances only after those calls. So a stream can skip the changes up to it that it has not been called for.
+ * 2. The feed's position includes each change for which the calls have begun. So a read that a listener starts can tell whether it has reached that change.
  */
 import { isAtOrBelow } from '@quorate/protocol/internal'
 import { type ChangeLimits, WaitLimits } from '@quorate/replica/internal'
@@ -16,7 +16,8 @@ import type { Subject } from './subject.ts'
 const lingerMs = 5_000
 const retryMs = 50
 
-type Listener = () => void
+/** @param before the feed's position before the change */
+type Listener = (before: GroupPosition | undefined) => void
 
 interface Feed {
   /** By unit, with the empty string for the paths outside the units. */
@@ -94,10 +95,7 @@ export class ChangeFeeds {
       if (this.#feedsByGroup.get(group) !== feed) return
       feed.isUnsupported = !outcome.ok && outcome.refusal === 'invalid'
       feed.isDown = !outcome.ok && !feed.isUnsupported
-      if (outcome.ok) {
-        notify(feed, outcome.value.units)
-        feed.position = outcome.value.position
-      }
+      if (outcome.ok) advance(feed, outcome.value.position, outcome.value.units)
       const isUsed = feed.listenersByUnit.size + feed.listenersByPath.size > 0
       if (!isUsed && clock.nowMs - feed.usedAtMs >= lingerMs) this.#feedsByGroup.delete(group)
       else if (outcome.ok) this.#poll(group, feed, id)
@@ -116,12 +114,14 @@ export class ChangeFeeds {
   }
 }
 
-function notify({ listenersByUnit, listenersByPath }: Feed, units?: readonly string[]): void {
+function advance(feed: Feed, position: GroupPosition, units?: readonly string[]): void {
+  const { listenersByUnit, listenersByPath, position: before } = feed
+  feed.position = position
   const sets = units?.map((unit) => listenersByUnit.get(unit) ?? []) ?? [
     ...listenersByUnit.values(),
   ]
   for (const [path, listeners] of listenersByPath)
     if (units?.some((unit) => unit === '' || isAtOrBelow(unit, path)) !== false)
       sets.push(listeners)
-  for (const listener of sets.flatMap((listeners) => [...listeners])) listener()
+  for (const listener of sets.flatMap((listeners) => [...listeners])) listener(before)
 }

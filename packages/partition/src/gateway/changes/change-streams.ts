@@ -18,6 +18,7 @@ import {
   ErrorCode,
 } from '@quorate/protocol'
 import { changeLimitDefaults, type Waiter, type WaitLimits } from '@quorate/replica/internal'
+import type { GroupPosition } from '../../model/change-queries.ts'
 import { ownerOf } from '../../model/owners.ts'
 import type { GroupId } from '../../model/records.ts'
 import type { ClientOutput } from '../connection/client-output.ts'
@@ -191,8 +192,8 @@ export class ChangeStreams {
   #listen(pending: Pending, group: GroupId): void {
     const { stream, stopByGroup } = pending
     if (pending.state === 'ended' || stopByGroup.has(group)) return
-    const changed = (): void => {
-      stream.changed(group)
+    const changed = (before: GroupPosition | undefined): void => {
+      stream.changed(group, before)
       this.#wake(pending)
     }
     stopByGroup.set(group, this.#session.shared.changeFeeds.listen(group, stream.subject, changed))
@@ -245,7 +246,7 @@ export class ChangeStreams {
     pending.stallCount = isCaughtUp ? 0 : pending.stallCount + 1
     pending.state = 'waiting'
     pending.timer = clock.after(isCaughtUp ? leftMs : pauseMs, () => {
-      stream.changed()
+      stream.refresh()
       this.#wake(pending)
     })
   }

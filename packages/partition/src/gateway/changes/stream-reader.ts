@@ -97,21 +97,23 @@ export class StreamReader {
     return this.#cursor && { ...this.#cursor, layoutId: this.#layoutId }
   }
 
-  /** The group has to be read again. @param group undefined for all */
-  changed(group?: GroupId): void {
+  /**
+   * The group has to be read again.
+   * @param quietUntil the position up to which the group's feed has reported no further change for this stream
+   */
+  changed(group: GroupId, quietUntil: GroupPosition | undefined): void {
+    if (!this.#current.delete(group) || !this.#reached.has(group)) return
+    const { zxid } = this.#cursor!.positions.get(group)!
+    // The feed may come from a replica that is ahead of the one that was read.
+    const hasReadReported = this.#feedZxidByGroup.get(group)! <= zxid
+    if (hasReadReported && quietUntil !== undefined && quietUntil.zxid > zxid)
+      this.#skipsByGroup.set(group, quietUntil)
+  }
+
+  /** All groups have to be read again. */
+  refresh(): void {
     const { changeFeeds } = this.#parts.session.shared
-    for (const each of group === undefined ? this.#current : [group]) {
-      if (!this.#current.delete(each) || !this.#reached.has(each)) continue
-      const { zxid } = this.#cursor!.positions.get(each)!
-      const position = changeFeeds.positionOf(each)
-      // The stream has listened since before the position that it has read to.
-      if (
-        position !== undefined &&
-        position.zxid > zxid &&
-        this.#feedZxidByGroup.get(each)! <= zxid
-      )
-        this.#skipsByGroup.set(each, position)
-    }
+    for (const group of this.#current) this.changed(group, changeFeeds.positionOf(group))
   }
 
   *read(): Task<Pass> {
