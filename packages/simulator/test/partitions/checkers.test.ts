@@ -99,6 +99,23 @@ detects(
 
 detects(
   'watch-events',
+  'an extra creation, but not that of a restored watch which the client has dropped',
+  (history) => {
+    const absent = '/units/a/y'
+    const watches = { ...noWatches, exist: [absent], child: [absent] }
+    history.read(a, '0')
+    history.reconnect()
+    history.send({ type: 'setWatches', relativeZxid: 0, watches })
+    history.event(EventType.nodeDeleted, absent)
+    history.reply({ type: 'setWatches', relativeZxid: 0, watches })
+    history.create(1, absent)
+    history.event(EventType.nodeCreated, absent)
+  },
+  (history) => history.event(EventType.nodeCreated, '/units/a/y'),
+)
+
+detects(
+  'watch-events',
   'a lost event of a persistent watch, which is restored before a one-shot watch',
   (history) => {
     history.read(a, '0', true)

@@ -26,6 +26,11 @@ interface Watcher {
   readonly floorByUnit: Map<string, number>
   /** The lists of each `setWatches` whose events may still arrive. Their one-shot watches may fire without a change. */
   readonly restoring: WatchLists[]
+  /**
+   * The paths of those lists whose watch for a creation the client has dropped, because another restored watch has reported a deletion.
+   * The server sets that watch nonetheless, as Apache ZooKeeper does.
+   */
+  readonly dropped: Set<string>
   /** The commit index at the start of the connection. */
   connectedAt: number
   /** The commit index at which the last answered request was sent, and then that of each unanswered one. */
@@ -105,6 +110,7 @@ export class WatchEvents implements Checker {
         rights,
         floorByUnit: new Map(),
         restoring: [],
+        dropped: new Set(),
         sentAt: [],
         connectedAt: index,
       })
@@ -200,6 +206,8 @@ export class WatchEvents implements Checker {
     for (const kind of lastingKinds)
       for (const path of lists[kind]) byKind[kind].get(path)!.mustAfter = index
     for (const path of lists.exist) {
+      if (watcher.dropped.delete(path))
+        byKind.exist.set(path, { mayAfter: this.#views.of(session).floor, mustAfter: Infinity })
       const watch = byKind.exist.get(path)
       if (watch === undefined) continue
       const deletion = tree.changesOf(path).findLast(({ event }) => event === EventType.nodeDeleted)
@@ -210,7 +218,10 @@ export class WatchEvents implements Checker {
   #notified({ client, session, event, path }: Notified): string | undefined {
     // The combined tree leaves out the node of the limits.
     if (path.startsWith('/zookeeper/cluster')) return undefined
-    const { watches, restoring, floorByUnit, login, rights, sentAt } = this.#watcher(session)
+    const watcher = this.#watcher(session)
+    const { watches, restoring, floorByUnit, login, rights, sentAt } = watcher
+    if (event === EventType.nodeDeleted && restoring.some(({ exist }) => exist.includes(path)))
+      watcher.dropped.add(path)
     const mayBeExtra =
       login?.isLate === true ||
       rights?.mayWithhold({ event, path, index: sentAt[0]! }) === true ||
@@ -238,6 +249,7 @@ export class WatchEvents implements Checker {
     watcher.login = undefined
     for (const kind of lastingKinds) watches.byKind[kind].clear()
     floorByUnit.clear()
+    watcher.dropped.clear()
   }
 
   #watcher(session: SessionId): Watcher {
