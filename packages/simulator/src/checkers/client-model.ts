@@ -77,6 +77,8 @@ export class ClientModel {
   #hasSession = false
   /** A read-only server created the session. Other servers do not know it, so it can be lost without any server reporting its expiry. */
   #isProvisional = false
+  /** The session has been granted, but no login has completed on it, so the caller knows nothing of it. */
+  #isUnused = false
   #isConnected = false
   /** An `addAuth` has succeeded, so each later connection begins with a login. */
   #hasLogin = false
@@ -150,6 +152,7 @@ export class ClientModel {
     this.#recordsOutcomes = !isReadOnly
     this.#isProvisional = isReadOnly && (this.#isProvisional || !this.#hasSession)
     this.#timeoutMs = timeoutMs
+    this.#isUnused ||= !this.#hasSession
     this.#hasSession = true
     if (this.#hasLogin) this.#awaitsLogin = true
     else this.#established(atUs)
@@ -165,6 +168,7 @@ export class ClientModel {
 
   #established(atUs: number): void {
     this.#awaitsLogin = false
+    this.#isUnused = false
     this.#isConnected = true
     this.#heardAtUs = atUs
     this.#hasWatchesToSet = Object.values(this.#watches.lists()).some(({ length }) => length > 0)
@@ -369,16 +373,21 @@ export class ClientModel {
     return this.#givenUpProblem(atUs)
   }
 
-  /** Losing a provisional session is not an expiry: the client becomes idle, and the next call requests a new session. */
+  /** Losing a provisional or unused session is not an expiry: the client becomes idle, and the next call requests a new session. */
   #madeIdle(atUs: number): string | undefined {
     if (!this.#hasSession) return undefined
-    const problem = this.#isProvisional
-      ? this.#givenUpProblem(atUs)
-      : this.#says('reports that it is idle, but it has a session')
+    const problem = this.#idleProblem(atUs)
     this.#hasSession = false
     this.#isProvisional = false
     this.#completeZxid = 0
     return problem
+  }
+
+  #idleProblem(atUs: number): string | undefined {
+    if (this.#isUnused) return undefined
+    return this.#isProvisional
+      ? this.#givenUpProblem(atUs)
+      : this.#says('reports that it is idle, but it has a session')
   }
 
   #givenUpProblem(atUs: number): string | undefined {

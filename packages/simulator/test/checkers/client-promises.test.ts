@@ -328,6 +328,16 @@ test('client-promises: only what no other server knows is given up without a wor
   assert.match(judge(onReadOnly, [...lost, ...end])!, /gives up its session after 1000 ms/)
 })
 
+test('client-promises: a new session whose login never completed is given up without a word', () => {
+  const lost = [disconnected, stateTold('disconnected')]
+  const login = [called(1, { type: 'auth', credentials: 'user:secret' }), returned(1, 'Ok')]
+  const provisional = { ...connected(1, 1_500), isReadOnly: true } as Observation
+  const first = [opened, dialled('server1'), provisional, stateTold('connected'), ...login]
+  const idle = [stateTold('idle')]
+  const history = [first, lost, [], [], idle, [dialled('server2'), connected(2, 1_500)]]
+  assert.equal(judge(...history, [disconnected], idle), undefined)
+})
+
 test('client-promises: another server is tried after one that was lost', () => {
   const lost = [disconnected, stateTold('disconnected')]
   assert.equal(judge(start, lost, [dialled('server2')]), undefined)
