@@ -183,6 +183,25 @@ test('a recursive watch above units is removed from all groups, and not handed o
   assert.deepEqual([client.take(), bed.gateway.counters.handovers], [['Ok'], 0])
 })
 
+test('a recursive watch above units is removed only after an adoption that would set it again', () => {
+  const bed = new GatewayBed()
+  const client = watchRecursively(bed)
+  const watches = [...handover.watches, ...recursiveHandover.watches]
+  bed.lane(1).listener.released({ ...handover, to: 0, watches })
+  bed.settle()
+  client.send(OpCode.removeWatches, encode(watchTypeRequest, { path: '/t', type: WatcherType.any }))
+  bed.lane(0).adoptions.shift()!.done('retry')
+  bed.pass(10)
+  assert.deepEqual(bed.lane(0).types, [])
+  bed.lane(0).adoptions.shift()!.done('adopted')
+  bed.settle()
+  for (const group of [0, 1, 2]) {
+    assert.deepEqual(bed.lane(group).types, ['removeWatches'])
+    bed.lane(group).reply()
+  }
+  assert.deepEqual(client.take(), ['Ok'])
+})
+
 test('the events of a unit in its new group follow those in its old group', () => {
   const bed = new GatewayBed()
   const client = watchRecursively(bed)

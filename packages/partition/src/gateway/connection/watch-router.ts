@@ -5,7 +5,7 @@
  * 1. Handovers are carried out one at a time, in the order of their notices.
  * 2. A recursive watch above units is set in the root group first and then in every data group. A group that is added later receives
  *    it by the handover of its first unit.
- * 3. No handover starts while watches are being set in several groups, because it is not yet known which groups need one.
+ * 3. No handover starts while watches are being set in several groups or removed from them, because it is not yet known which groups need one.
  * 4. The watches of a lost lane are handed over too, from the lost replica to another one of the same group. That never overlaps
  *    with setting a recursive watch above units, whose events would overtake the missed ones.
  */
@@ -132,10 +132,13 @@ export class WatchRouter {
   /** @param request the client's removeWatches, which may also remove other kinds of watches on the path */
   *removeRecursive(watch: Watch, request: Uint8Array): Task<Uint8Array> {
     const { lanes, tasks } = this.#session
+    // An adoption that has begun would set the watch again.
+    yield* tasks.until(() => this.#order.handoverCount === 0)
+    yield* this.#suspendHandovers({ setsRecursive: false })
     const reply = yield* askOwner(this.#session, undefined, request)
+    this.#resumeHandovers()
     if (errorOf(reply) !== ErrorCode.Ok) return reply
     this.#recursivePaths.delete(watch.path)
-    yield* tasks.until(() => this.#order.handoverCount === 0)
     const removal = requestFrame(OpCode.removeWatches, watchTypeRequest, {
       path: watch.path,
       type: WatcherType.persistentRecursive,
