@@ -68,8 +68,7 @@ export abstract class JournalQueries {
 
   /** A purge must keep the log from this transaction on. */
   get neededLogZxid(): Zxid {
-    const { loans } = this.manager
-    return (loans && this.chunks.all.find(loans.isBorrowing))?.loan!.afterZxid ?? Infinity
+    return this.#logZxidNeededBy(this.chunks.all)
   }
 
   /** Like {@link neededLogZxid}, but only as far back as this server has applied everything up to the zxid, so that its log has no gap. */
@@ -77,7 +76,13 @@ export abstract class JournalQueries {
     const { live } = this.chunks
     const own = live.slice(live.findLastIndex(({ isImported }) => isImported) + 1)
     if (own.length === 0 || own.at(-1)!.to.zxid < zxid) return Infinity
-    return Math.max(this.neededLogZxid, own[0]!.from.zxid)
+    return this.#logZxidNeededBy(own)
+  }
+
+  /** Only a loan has a zxid of the log. The journal of a partitioned group adds an offset to its other zxids. */
+  #logZxidNeededBy(chunks: readonly Chunk[]): Zxid {
+    const { loans } = this.manager
+    return (loans && chunks.find(loans.isBorrowing))?.loan!.afterZxid ?? Infinity
   }
 
   /** Whether the last transaction has an entry. */

@@ -446,13 +446,14 @@ export class DiskHistory
 
   #newManager(): TreeManager {
     const { store } = this.#options
+    const keptZxid = (zxid: Zxid): Zxid => this.changeJournal?.neededLogZxidBefore(zxid) ?? Infinity
     if (store === undefined || store.migratesToMemory === true)
-      return new MemoryTreeManager(this.#options, this.#directories)
+      return new MemoryTreeManager(this.#options, this.#directories, keptZxid)
     return new StoredTreeManager({ ...this.#options, store }, this.#directories, {
       durableZxid: () => this.#log.durableZxid,
       requestSync: () => this.sync(() => {}),
       roll: () => this.roll(),
-      keptZxid: (zxid) => this.changeJournal?.neededLogZxidBefore(zxid) ?? Infinity,
+      keptZxid,
       flushJournal: (done) => (this.changeJournal ? this.changeJournal.flush(done) : done()),
       flushed: (zxid) => {
         if (zxid === undefined) return

@@ -21,10 +21,17 @@ export class MemoryTreeManager implements TreeManager {
   readonly #options: DiskHistoryOptions
   readonly #directories: HistoryLogOptions
   readonly #loads: HistoryLoadPacer
+  readonly #keptZxid: (snapshotZxid: Zxid) => Zxid
   #isMigrated = false
   #isAbandoned = false
 
-  constructor(options: DiskHistoryOptions, directories: HistoryLogOptions) {
+  /** @param keptZxid see `StoredRecoveryOptions`. Repeating an interrupted conversion builds the store again first. */
+  constructor(
+    options: DiskHistoryOptions,
+    directories: HistoryLogOptions,
+    keptZxid: (snapshotZxid: Zxid) => Zxid,
+  ) {
+    this.#keptZxid = keptZxid
     this.#options = options
     this.#directories = directories
     this.#loads = new HistoryLoadPacer(options)
@@ -41,7 +48,7 @@ export class MemoryTreeManager implements TreeManager {
     const options = { ...this.#options, ...this.#loads.pacing(progressed), expectedZxids }
     const { store } = options
     if (store === undefined || this.#isMigrated) return this.#recover(options, done)
-    migrateToMemory({ ...options, store }, (error, zxid) => {
+    migrateToMemory({ ...options, store, keptZxid: this.#keptZxid }, (error, zxid) => {
       if (error !== undefined) return done(error)
       this.#isMigrated = true
       if (zxid !== undefined) {

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { LogFileReader, purge } from '@quorate/log'
 import { OpCode, type TxnBody } from '@quorate/protocol'
+import { MemoryStoreDirectory } from '@quorate/tree'
 import type { ChangeJournal } from '../../src/change-journal/change-journal.ts'
 import type { Chunk } from '../../src/change-journal/chunk.ts'
 import {
@@ -10,6 +11,7 @@ import {
   LogLoans,
   type LogLoansParts,
 } from '../../src/change-journal/log-loans.ts'
+import type { DiskHistoryOptions } from '../../src/persistence/disk-history-options.ts'
 import { folder, root } from '../persistence/disk-history-fixture.ts'
 import {
   aclOf,
@@ -35,8 +37,8 @@ function bytesBelow({ disk }: JournalServer, directory: string): number {
 }
 
 /** Writes the texts, with a snapshot after each. */
-function loadedServer(): JournalServer {
-  const server = new JournalServer(heavy)
+function loadedServer(options = {}): JournalServer {
+  const server = new JournalServer(heavy, options)
   for (const [at, text] of texts.entries()) {
     server.commit(at === 0 ? create('/a', text) : set('/a', text))
     server.snapshot()
@@ -196,6 +198,28 @@ test('a conversion keeps borrowed values only if the journal shows that their lo
   const { journal } = loadedServer()
   assert.equal(journal.neededLogZxidBefore(journal.end.zxid), 1)
   assert.equal(journal.neededLogZxidBefore(journal.end.zxid + 1), Infinity)
+})
+
+test('a conversion keeps the log that a group borrows from, whatever its offset', () => {
+  const { journal } = loadedServer()
+  const { live } = (journal as unknown as { chunks: { live: Chunk[] } }).chunks
+  for (const chunk of live)
+    Object.assign(chunk, { from: { ...chunk.from, zxid: chunk.from.zxid + 1_000 } })
+  assert.equal(journal.neededLogZxidBefore(journal.end.zxid), 1)
+})
+
+test('a conversion to memory keeps borrowed values when it is repeated after a crash', () => {
+  const options: Partial<DiskHistoryOptions> = {}
+  const server = loadedServer(options)
+  const directory = new MemoryStoreDirectory()
+  // Each start finds the store again, as if the last one had crashed before it removed it.
+  directory.remove = (done) => done()
+  for (const migratesToMemory of [false, true, true]) {
+    Object.assign(options, { store: { directory, cacheBytes: 1 << 20, migratesToMemory } })
+    directory.crash()
+    server.killAndStart()
+    assert.deepEqual(valuesOf(server.journal), texts)
+  }
 })
 
 test('a start offers no change whose values were in a log that is gone', () => {
