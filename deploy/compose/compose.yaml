@@ -2,7 +2,7 @@
 name: quorate
 
 x-server: &server
-  image: quorate:0.9.0-dev
+  image: quorate:0.9.0
   pull_policy: never
   restart: unless-stopped
   read_only: true
