@@ -108,6 +108,8 @@ const rows: readonly Row[] = [
     'client',
   ],
   ['top --once', 'admin'],
+  ['sessions --state ended', 'admin', /SESSION +STATE.*\n0x/],
+  ['locks', 'admin', /No held lock/],
   ['du', 'admin', /\/b\b/],
   ['limits set --path /a --requests 9', 'admin'],
   ['limits list', 'admin', /\/a/],
