@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { adminRequest, adminSettings } from '../../harness/admin-api.ts'
 import { apache } from '../../harness/apache-server.ts'
 import { consensusLine } from '../../harness/consensus.ts'
@@ -26,6 +27,12 @@ function write(server: ServerProcess, path: string, data = ''): Promise<void> {
     async () => (await tryCreate(server, path, data)) || existsAt(server, path).catch(() => false),
     wait,
   )
+}
+
+async function moveToDataGroup({ address }: ServerProcess): Promise<void> {
+  await using operator = new PartitionOperator(address)
+  await operator.untilSettled()
+  await operator.place('/tenants/a', 1)
 }
 
 /** Whether a transaction log of the server, or only one of a data group, has the text. */
@@ -69,6 +76,8 @@ for (const [kind, consensus, lines] of [
       third.become('quorate')
       await third.restart()
       await write(first, '/tenants/a/upgraded')
+      // A new unit starts in the root group, and the balancer may not have moved it yet.
+      if (lines.length > 0) await moveToDataGroup(first)
       await setMode(first, 'enforce')
       await write(third, '/tenants/a/enforced')
       await ensemble.awaitEqualZxids()

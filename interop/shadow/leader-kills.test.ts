@@ -10,11 +10,12 @@ import { KazooLoad } from '../mixed/migration/kazoo-load.ts'
 import { mixedOptions, superUser } from '../mixed/mixed-options.ts'
 import { ShadowProcess } from './shadow-process.ts'
 
+const owner = { perms: Perms.all, id: { scheme: 'digest', id: digestId('owner:secret') } }
+const reader = { perms: Perms.read, id: { scheme: 'world', id: 'anyone' } }
+
 /** Writes what the kazoo load does not: ACLs, nodes under a quota, and failed multis. */
 async function writeMore(zk: ZooKeeper, round: number): Promise<void> {
   const path = await zk.create('/limited/n', 'value', { sequential: true })
-  const owner = { perms: Perms.all, id: { scheme: 'digest', id: digestId('owner:secret') } }
-  const reader = { perms: Perms.read, id: { scheme: 'world', id: 'anyone' } }
   await zk.setAcl(path, round % 2 === 0 ? [owner] : [owner, reader])
   await assert.rejects(zk.transaction().set(path, 'lost').delete('/missing').commit())
 }
@@ -35,9 +36,13 @@ test(
     for (const path of ['/limited', '/zookeeper/quota/limited']) await zk.create(path, '')
     await zk.create('/zookeeper/quota/limited/zookeeper_limits', 'count=100000,bytes=-1')
     await zk.create('/zookeeper/quota/limited/zookeeper_stats', 'count=0,bytes=0')
-    // Writes continue while the leader sends these.
+    // Writes continue while the leader sends these. The shadows sample them first, and may not read every other one.
     await Promise.all(
-      Array.from({ length: 200 }, (_, i) => zk.create(`/ballast${i}`, 'x'.repeat(30_000))),
+      Array.from({ length: 200 }, (_, i) =>
+        zk.create(`/ballast${i}`, 'x'.repeat(30_000), {
+          acl: i % 2 === 0 ? [owner] : [owner, reader],
+        }),
+      ),
     )
     const load = await KazooLoad.start(ensemble.connectString)
     t.after(() => load.dispose())
@@ -56,6 +61,7 @@ test(
       return leader
     }
 
+    for (const shadow of shadows) await shadow.awaitComparisons()
     await ensemble.killInTurn({
       killCount: 10,
       roles: ['leader'],
