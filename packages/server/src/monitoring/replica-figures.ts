@@ -45,7 +45,7 @@ const ofEachReplica: MetricSet<MeasuredReplica> = metricSet([
   countMetrics(serverCounts).from(({ meters }) => meters.counters),
   gauge(
     'quorate_file_check_timestamp_seconds',
-    'When the background check last completed a pass over the data files without finding damage, in seconds since 1970. It is 0 before the first pass. With partitions, the earliest of all groups.',
+    'When the background check last completed a pass over the data files without finding damage, in seconds since 1970. An idle member skips files that it has read within the last hour. It is 0 before the first pass. With partitions, the earliest of all groups.',
     ({ meters }) => Math.floor(meters.filesCheckedAtMs / 1_000),
     { overGroups: 'min' },
   ),

@@ -10,7 +10,7 @@
 import { access, constants } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import type { LogCode } from '@quorate/consensus'
+import type { EngineStatus, LogCode } from '@quorate/consensus'
 import { type DataFile, listLogs, listSnapshots, type SnapshotFile } from '@quorate/log'
 import { indexAt, replyOf } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
@@ -44,6 +44,11 @@ export interface RoundParts {
 const pollIntervalMs = 20
 /** A store keeps no more. */
 const checkpointCountMax = 2
+
+function hasPeer(status: EngineStatus | undefined): boolean {
+  if (status === undefined) return false
+  return status.state === 'following' || status.state === 'observing' || status.learners.length > 0
+}
 
 export class CheckRound {
   readonly #parts: RoundParts
@@ -118,13 +123,17 @@ export class CheckRound {
 
   /** @returns the findings in the snapshot, and in the logs after it */
   async #scanHistory(base: SnapshotFile): Promise<readonly (Finding | undefined)[]> {
+    const { driver, verified } = this.#parts
+    const scan = async (): Promise<readonly (Finding | undefined)[]> => [
+      await this.#scanBase(base),
+      await this.#scanLog(base.zxid),
+    ]
+    // A server without peers cannot repair itself at its next start, so it never skips its files.
+    if (!hasPeer(driver.replica.engineStatus())) return await scan()
     const position = `${this.#revision} ${this.#history.durableZxid}`
     const logs = await this.#listLogs()
     const paths = [base, ...logs.slice(indexAt(logs, base.zxid + 1))].map(({ path }) => path)
-    return await this.#parts.verified.check(paths, position, async () => [
-      await this.#scanBase(base),
-      await this.#scanLog(base.zxid),
-    ])
+    return await verified.check(paths, position, scan)
   }
 
   async #scanBase(base: SnapshotFile | undefined): Promise<Finding | undefined> {

@@ -1,5 +1,5 @@
 /**
- * Spares an idle server from reading the same snapshot and logs in every round. A program that changes, replaces or removes one of these
+ * Spares an idle member from reading the same snapshot and logs in every round. A program that changes, replaces or removes one of these
  * files changes its status, so the next round reads them again. Damage by the disk itself does not, so they are also read after a while.
  */
 import { stat } from 'node:fs/promises'

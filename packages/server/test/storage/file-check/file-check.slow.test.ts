@@ -24,6 +24,7 @@ import type { RunningServer } from '../../../src/lifecycle/running-server.ts'
 import { startServer } from '../../../src/lifecycle/start-server.ts'
 import { type Machine, thisMachine } from '../../../src/machine.ts'
 import { roundIntervalMs } from '../../../src/storage/file-check/check-pacer.ts'
+import { VerifiedFiles } from '../../../src/storage/file-check/verified-files.ts'
 import { createEnsemble } from '../../../../../harness/in-process-ensemble.ts'
 import { LineLog } from '../../../../../harness/line-log.ts'
 import { placed } from '../../partitions/placed-units.ts'
@@ -306,13 +307,43 @@ for (const [name, lines, directory] of [
     await verify(port, 100)
   })
 
-async function ensembleWith(t: TestContext, lines: string) {
-  const ensemble = await createEnsemble(t, lines)
+async function ensembleWith(t: TestContext, lines: string, roles?: readonly string[]) {
+  const ensemble = await createEnsemble(t, lines, roles)
   const rounds = new Rounds()
   for (const id of ensemble.ids) await ensemble.start(id, rounds.machine)
   const leader = await ensemble.leader()
   await fill(ensemble.port(leader), 10)
   return { ensemble, rounds, leader }
+}
+
+for (const [size, alarms] of [
+  [0, replaced],
+  [1, replaced],
+  [3, []],
+] as const)
+  test(
+    `only a server with peers skips files that seem unchanged (${size} members)`,
+    limits,
+    async (t) => {
+      // Damage by the disk itself leaves the status of a file as it was.
+      t.mock.method(VerifiedFiles.prototype, 'check', async () => [])
+      const { rounds, log, dataDir } = await (size === 0 ? filledServer(t) : filledLeader(t, size))
+      damage(`${dataDir}/version-2/log.*`, flip)
+      await rounds.run()
+      assert.deepEqual(alarmsIn(log), alarms)
+    },
+  )
+
+async function filledServer(t: TestContext) {
+  const server = await standalone(t, '')
+  await fill(server.port, 10)
+  return server
+}
+
+async function filledLeader(t: TestContext, size: number) {
+  const roles = Array.from({ length: size }, () => 'participant')
+  const { ensemble, rounds, leader } = await ensembleWith(t, 'standaloneEnabled=false', roles)
+  return { rounds, log: ensemble.log(leader), dataDir: ensemble.directory(leader) }
 }
 
 test('a member that has lost its directory is unsaved until myid is back', limits, async (t) => {
