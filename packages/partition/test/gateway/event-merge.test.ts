@@ -14,7 +14,7 @@ const typeByName = {
 function merged(...texts: string[]): string[] {
   const events = texts.map((text) => {
     const [zxid, name, path] = text.split(' ')
-    return { text, zxid: Number(zxid), type: typeByName[name], path }
+    return { text, zxid: Number(zxid), type: typeByName[name as keyof typeof typeByName], path }
   })
   return inCommitOrder(events).map(({ text }) => text)
 }

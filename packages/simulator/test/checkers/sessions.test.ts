@@ -10,6 +10,7 @@ import { TxnHistory } from '../../src/history/txn-history.ts'
 import {
   applied,
   connected,
+  invoked,
   createBody,
   createSessionBody,
   judged,
@@ -96,9 +97,8 @@ test('session-lifetimes: a session is given up after its timeout only, counted f
 
 function verdictOnPingAfter(operation: Invoked['operation']): string | undefined {
   const checker = new SessionLifetimes(new TxnHistory())
-  const opened = connected(1, 400)
-  checker.observe(opened, 0)
-  checker.observe({ ...opened, type: 'invoked', xid: 1, operation }, 50_000)
+  checker.observe(connected(1, 400), 0)
+  checker.observe(invoked(1, operation), 50_000)
   checker.observe({ type: 'arrived', isFromDialler: true, connection: 1 }, 300_000)
   return checker.observe(proposed(txnOf(1, closing(), 0)), 500_000)
 }

@@ -198,11 +198,15 @@ const afterLateClose = (isApache: boolean): string | undefined =>
     applied(txnOf(1, setX1, 5)),
     {
       type: 'zabPacketSent',
+      connection: 1,
+      learner: 'server2',
       isApache,
       isFromLearner: true,
+      packetType: 1,
+      zxid: 0,
       subject: { op: OpCode.closeSession, session, cxid: 4 },
     },
-    applied(txnOf(2, { type: OpCode.closeSession, paths: [] }, 4)),
+    applied(txnOf(2, { type: OpCode.closeSession, paths2Delete: [] }, 4)),
   ])
 
 test('write-order: only a close through an Apache ZooKeeper learner may follow a later write', () => {

@@ -26,13 +26,16 @@ function waitingStream() {
   const bed = new GatewayBed()
   bed.placement.layout = { version: 1, id: 9, patterns: ['/t/*'], nextGroupId: 3 }
   const empty = { status: 0, flags: 0, zxid: 5, cursorPrefix: null, changes: [] }
-  const payload = encode(changePage, { ...empty, cursor: encodeCursor(at(5)) })
+  const payload = encode(changePage, {
+    ...empty,
+    cursor: encodeCursor({ ...at(5), listing: undefined }),
+  })
   const page = { ok: true, value: { departed: [], isCaughtUp: true }, payload } as const
   bed.groups.outcomes.readChanges = [page, page, page, page]
-  let answerFeed
+  let answerFeed: (outcome: object) => void
   const call = bed.groups.call.bind(bed.groups)
   bed.groups.call = (group, name, args, done) => {
-    if (name === 'awaitChanges') answerFeed = done
+    if (name === 'awaitChanges') answerFeed = done as typeof answerFeed
     else call(group, name, args, done)
   }
   const feed = (zxid: number, units?: string[]): void => {
@@ -45,7 +48,8 @@ function waitingStream() {
   const client = bed.connect({ capabilities: Capability.changes })
   client.send(OpCode.readChanges, encode(changesRequest, request))
   feed(5)
-  return { feed, lastReadFrom: () => bed.groups.lastArgs.get('readChanges 1').from.zxid }
+  const lastRead = () => bed.groups.lastArgs.get('readChanges 1') as { from: { zxid: number } }
+  return { feed, lastReadFrom: () => lastRead().from.zxid }
 }
 
 test('a stream skips the changes that the feed has reported for other units', () => {

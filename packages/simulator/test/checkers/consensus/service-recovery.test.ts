@@ -60,10 +60,10 @@ test('the second and the third split vote extend the bound, but only on long lin
 })
 
 /** The bound of server2, which server3 has synchronised in this role. */
-function boundAfterSyncBy(role: string): number {
+function boundAfterSyncBy(role: 'leading' | 'following'): number {
   const see = afterOutage({ syncMs: 1_000 })
-  see({ type: 'termStarted', server: 'server3', role }, 0)
-  see({ type: 'syncPlanned', server: 'server3', learner: 'server2' }, 0)
+  see({ type: 'termStarted', server: 'server3', role, epoch: 1, lastZxid: 0 }, 0)
+  see({ type: 'syncPlanned', server: 'server3', learner: 'server2', committedZxid: 0 }, 0)
   see(reply('client1'), 10)
   return Number(/the bound is (\d+)/.exec(see({ type: 'ended' }, 60_000)!)![1])
 }

@@ -69,7 +69,7 @@ test('held-connections: packets that waited for the disk may count as contact, b
 })
 
 test('held-connections: the close of a connection that has reconfigured may wait for the disk', () => {
-  const reconfigured = invoked(1, { type: 'reconfig', leavingServers: '3', version: -1 })
+  const reconfigured = invoked(1, { type: 'reconfig', leaving: '3', version: -1 })
   const expired: Observation = { type: 'sessionExpired', server, session }
   const overdue = [ended, ...seconds(2), ticked]
   assert.equal(after(reconfigured, expired, ...overdue), undefined)
