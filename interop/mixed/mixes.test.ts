@@ -39,6 +39,20 @@ function pairs(members: readonly EnsembleMember[]): readonly (readonly EnsembleM
   return members.flatMap((from) => members.filter((to) => to !== from).map((to) => [from, to]))
 }
 
+/** The lines in which our members say how long they had no leader, and why they closed connections. */
+function leaderChangesLogged(members: readonly EnsembleMember[]): string {
+  const relevant = /LEADER_LOST|SYNCHRONISING|TERM_STARTED|CONNECTIONS_RELEASED/
+  return members
+    .flatMap((member) =>
+      member
+        .log()
+        .split('\n')
+        .filter((line) => relevant.test(line))
+        .map((line) => `${member.name}: ${line}`),
+    )
+    .join('\n')
+}
+
 interface Status {
   readonly metrics: ReadonlyMap<string, string>
   /** The keys of `conf`, in order. */
@@ -200,7 +214,7 @@ for (const { voters, observers } of mixes)
           assert.deepEqual(
             await Promise.all(loads.map((load) => load.stop())),
             members.map((it) => (it === leader || it.kind === 'apache' ? 'closed' : 'stopped')),
-            'which members closed their connections',
+            `which members closed their connections\n${leaderChangesLogged(members)}`,
           )
           await using reader = await RawSession.open(next.port)
           for (const load of loads) await load.verify(reader)
