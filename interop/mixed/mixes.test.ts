@@ -204,8 +204,9 @@ for (const { voters, observers } of mixes)
         async beforeKill(leader, round) {
           // The mixes together kill leaders of either kind. The election decides which kind leads next.
           if (round === 0) assert.equal(leader.kind, voters.at(-1))
-          for (const [i, load] of loads.entries())
-            load.start(await RawSession.open(members[i]!.port))
+          // Connections are held for a third of the session timeout, which must exceed initLimit. An Apache server that wins the
+          // election and opens its quorum port late waits that long for the voter that has stopped trying to connect.
+          for (const [i, load] of loads.entries()) load.start(await openLongSession(members[i]!))
           await Promise.all(loads.map((load) => load.awaitProgress(50)))
         },
         async whileDown(leader) {
