@@ -12,7 +12,7 @@ import {
   sharedValue,
 } from '../../src/index.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
-import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
+import { keepCutting, other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 import { unsureClient } from '../support/unsure-client.ts'
 
 const limits = { timeout: 20_000 }
@@ -152,7 +152,7 @@ describe('an atomic number', () => {
       const cut = await server.client()
       const one = atomicInteger(cut, path)
       const outcomes = { done: 0, unknown: 0 }
-      const cutting = setInterval(() => server.dropConnections(cut), 20)
+      using _ = keepCutting(cut, () => outcomes.done + outcomes.unknown)
       while (outcomes.done + outcomes.unknown < 100) {
         try {
           await one.increment()
@@ -162,7 +162,6 @@ describe('an atomic number', () => {
           outcomes.unknown++
         }
       }
-      clearInterval(cutting)
       const value = await atomicInteger(zk, path).get()
       assert.ok(value >= outcomes.done && value <= outcomes.done + outcomes.unknown, `${value}`)
     },

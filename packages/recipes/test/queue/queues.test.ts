@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { Perms } from '@quorate/client/core'
 import { lockingQueue, priorityQueue, queue, QueueItemError } from '../../src/index.ts'
-import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
+import { keepCutting, other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 
@@ -94,8 +94,8 @@ describe('a queue', () => {
     const all = Array.from({ length: 60 }, (_, i) => `${i}`)
     for (const item of all) await items.put(item)
     const consumer = queue(cut, path)
-    const cutting = setInterval(() => server.dropConnections(cut), 15)
     const taken: string[] = []
+    using _ = keepCutting(cut, () => taken.length)
     while (taken.length < all.length)
       try {
         taken.push(await consumer.take({ deadlineMs: 5_000 }))
@@ -103,7 +103,6 @@ describe('a queue', () => {
         assert.ok(error instanceof QueueItemError, String(error))
         taken.push(String.fromCharCode(...error.bytes!))
       }
-    clearInterval(cutting)
     assert.deepEqual(taken, all)
     assert.equal(await items.count(), 0)
   })
@@ -201,14 +200,13 @@ describe('a locking queue', () => {
     const all = Array.from({ length: 40 }, (_, i) => `${i}`)
     for (const item of all) await items.put(item)
     const consumer = lockingQueue(cut, path)
-    const cutting = setInterval(() => server.dropConnections(cut), 15)
     const consumed: string[] = []
+    using _ = keepCutting(cut, () => consumed.length)
     while (consumed.length < all.length) {
       const item = await consumer.take({ deadlineMs: 5_000 })
       await item.consume()
       consumed.push(item.value)
     }
-    clearInterval(cutting)
     assert.deepEqual(consumed, all)
     assert.equal(await items.count(), 0)
   })

@@ -44,3 +44,21 @@ export function useTwoClients(parent = '', settings: Settings = {}): void {
     path = `${parent}/n${++count}`
   })
 }
+
+const cutIntervalMs = 15
+/** Without a limit, a slow machine could be cut off before each reply, and the client gives up a call after five such connections. */
+const cutsPerStepMax = 3
+
+/**
+ * Cuts the connection of `client` repeatedly, until disposal.
+ * @param stepCount how many steps the test has completed
+ */
+export function keepCutting(client: ZooKeeper, stepCount: () => number): Disposable {
+  const cutCountByStep = new Map<number, number>()
+  return setInterval(() => {
+    const cutCount = cutCountByStep.get(stepCount()) ?? 0
+    if (cutCount === cutsPerStepMax) return
+    cutCountByStep.set(stepCount(), cutCount + 1)
+    server.dropConnections(client)
+  }, cutIntervalMs)
+}
