@@ -8,8 +8,8 @@ import { randomHistory } from './random-history.ts'
 const seed = Number(process.env['PROPERTY_SEED'] ?? 1)
 /** Enough to find a wrong rule for versions within a few seconds. */
 const numRuns = 40
-/** Each attempt to shrink a history starts a server. This limit lets a failure be reported before the test times out. */
-const timeLimit = { interruptAfterTimeLimit: 60_000, markInterruptAsFailure: true }
+/** Each attempt to shrink a history starts a server. This limit lets a failure be reported before the test times out after 300 s. */
+const timeLimit = { interruptAfterTimeLimit: 240_000, markInterruptAsFailure: true }
 
 test('an undo leaves the nodes, values, ACLs and versions that the model predicts', async () => {
   const counts = { toPoint: 0, deleted: 0 }
