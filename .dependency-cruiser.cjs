@@ -7,7 +7,7 @@ const allow = {
   log: ['protocol', 'tree'],
   replica: ['protocol', 'tree', 'consensus', 'log'],
   client: ['protocol', 'gssapi'],
-  recipes: ['client'],
+  recipes: ['protocol', 'client'],
   cluster: ['protocol', 'consensus', 'client'],
   partition: ['protocol', 'tree', 'consensus', 'log', 'replica'],
   backup: ['protocol', 'tree', 'consensus', 'log', 'replica', 'partition'],
@@ -41,6 +41,9 @@ const allow = {
   admin: [
     'protocol',
     'tree',
+    'consensus',
+    'config',
+    'security',
     'log',
     'replica',
     'server',
@@ -56,6 +59,8 @@ const allow = {
     'client',
     'protocol',
     'tree',
+    'consensus',
+    'config',
     'log',
     'replica',
     'server',
@@ -66,6 +71,10 @@ const allow = {
   cli: [
     'protocol',
     'tree',
+    'consensus',
+    'backup',
+    'config',
+    'security',
     'log',
     'server',
     'admin',
@@ -77,14 +86,14 @@ const allow = {
     'simulator',
     'testkit',
   ],
-  testkit: ['protocol', 'tree', 'consensus', 'log', 'replica', 'server', 'admin', 'client'],
+  testkit: ['protocol', 'tree', 'consensus', 'log', 'replica', 'config', 'security', 'server', 'admin', 'client'],
 }
 const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|partition|backup|simulator'
 // Only the factory and the deprecated exports may import from an engine's folder.
 const engines = ['standalone', 'zab', 'raft', 'paxos']
 const server = '^packages/server/src'
-// The entry points of the server package and its threads, and the facade for the admin server.
-const serverRoots = `${server}/(index|internal|internal-tools|server|server-operations|partitions/group-worker)\\.ts`
+// The server, the entry point of its threads, and the facade for the admin server.
+const serverRoots = `${server}/(server|server-operations|partitions/group-worker)\\.ts`
 
 module.exports = {
   forbidden: [
@@ -99,7 +108,7 @@ module.exports = {
       name: 'no-io-in-io-free-packages',
       severity: 'error',
       from: { path: `^packages/(${ioFree})/src`, pathNot: '/src/node/' },
-      to: { dependencyTypes: ['core', 'npm'], pathNot: '^packages/' },
+      to: { dependencyTypes: ['core'] },
     },
     {
       name: 'console-imports-only-types',

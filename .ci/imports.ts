@@ -3,7 +3,7 @@
  * Any quoted path of a file counts as an import, because tests name the programs that they start in that way.
  */
 import { posix } from 'node:path'
-import { exists, type Manifest, manifestOf, packageNames, readText } from '../scripts/repository.ts'
+import { exists, readText, workspaceFile } from '../scripts/repository.ts'
 
 /** The build checks these, and they load no code. */
 const typeImport = /^(?:import|export) type [^']*'[^']*'/gm
@@ -13,7 +13,6 @@ const quotedPath = /['"`](?!package\.json)([\w.][\w./-]*\.[a-z]+)['"`]/g
 
 export class ImportGraph {
   readonly #importsByFile = new Map<string, readonly string[]>()
-  readonly #fileBySpecifier = entryPoints()
 
   /**
    * @param isFollowed decides for each imported file whether it counts
@@ -37,7 +36,7 @@ export class ImportGraph {
     if (imports === undefined) {
       const text = codeOf(file).replaceAll(typeImport, '')
       const entries = [...text.matchAll(packageImport)].flatMap(
-        ([, specifier]) => this.#fileBySpecifier.get(specifier!) ?? [],
+        ([, specifier]) => sourceOf(specifier!) ?? [],
       )
       imports = [...namedFiles(file, text), ...entries]
       this.#importsByFile.set(file, imports)
@@ -58,14 +57,10 @@ function namedFiles(file: string, text: string): readonly string[] {
   })
 }
 
-/** The source file of each specifier that a package exports. */
-function entryPoints(): ReadonlyMap<string, string> {
-  const fileBySpecifier = new Map<string, string>()
-  for (const folder of packageNames()) {
-    const { name = '', exports = {} } = manifestOf(folder) as Partial<Manifest>
-    for (const [subpath, { source }] of Object.entries(exports))
-      if (source !== undefined)
-        fileBySpecifier.set(posix.join(name, subpath), posix.join('packages', folder, source))
-  }
-  return fileBySpecifier
+/** `quorate/NAME` is an entry point of the installed package. */
+function sourceOf(specifier: string): string | undefined {
+  const [, name] = /^quorate\/(\w+)$/.exec(specifier) ?? []
+  return name === undefined
+    ? workspaceFile(specifier, 'source')
+    : `packages/cli/src/exports/${name}.ts`
 }

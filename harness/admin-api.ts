@@ -1,5 +1,5 @@
 /** Calls the admin API of a Quorate server process as its administrator. */
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import type { ServerProcess } from './server-process.ts'
 
 export const adminLogin = 'super:harness'

@@ -1,4 +1,4 @@
-import type { LogLine, LogSink } from '@quorate/server'
+import type { LogLine, LogSink } from '@quorate/server/logging/server-log'
 
 /** Keeps what a server logs, and lets a test wait for a line. */
 export class LineLog implements LogSink {

@@ -1,19 +1,18 @@
 /** The requests of a write load, on Quorate's client and on a raw session. */
 import assert from 'node:assert/strict'
 import { type ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
-  CreateMode,
-  decode,
-  errorName,
   getChildren2Response,
   getDataResponse,
-  multiRequest,
-  multiResponse,
-  OpCode,
-  openAcl,
   pathWatchRequest,
-  type Stat,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { multiRequest, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { decode } from '@quorate/protocol/jute/codec'
 import { create } from './node-calls.ts'
 import { RawSession } from './raw-session.ts'
 

@@ -1,6 +1,8 @@
 /** Common requests on raw sessions. Unlike a real client, they never reconnect or retry unless they say so. */
 import assert from 'node:assert/strict'
-import { CreateMode, OpCode, pathWatchRequest } from '@quorate/protocol'
+import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { RawSession } from './raw-session.ts'
 import type { ServerProcess } from './server-process.ts'
 import { eventually } from './wait.ts'

@@ -7,11 +7,10 @@ import {
   type ConnectRequest,
   connectResponse,
   type ConnectResponse,
-  decode,
-  encode,
-  OpCode,
-  type SessionId,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { frame, onFrames } from './frames.ts'
 
 export const frameTimeoutMs = 30_000

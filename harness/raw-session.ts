@@ -1,24 +1,20 @@
 /** A session over a raw connection. Requests can be pipelined, and notifications are recorded in the order of their arrival. */
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
-  type Codec,
   createRequest,
-  decode,
-  encode,
-  errorName,
   getDataResponse,
-  openAcl,
-  OpCode,
   pathRecord,
   pathWatchRequest,
   reconfigRequest,
-  replyHeader,
-  replyHeaderLength,
-  type SessionId,
   setDataRequest,
   watcherEvent,
   type WatcherEvent,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { replyHeader, replyHeaderLength } from '@quorate/protocol/client/connect-records'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { type Codec, decode, encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { type Dial, newSession, RawClient } from './raw-client.ts'
 
 export interface SessionStart extends Dial {

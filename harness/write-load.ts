@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type ZooKeeper, ZooKeeperError } from '@quorate/client'
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { type Entry, entryPrefix, type LoadClient, loadClient } from './load-client.ts'
 import { ClosedError, RawSession } from './raw-session.ts'
 

@@ -6,7 +6,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { transformSync } from 'esbuild'
-import { exists, manifestOf, readText, rootDirectory } from './repository.ts'
+import { exists, manifestOf, readText, rootDirectory, workspaceFile } from './repository.ts'
 
 /** A line that is not part of a comment. */
 const codeLine = /^(?!\s*(?:\/?\*|\/\/)).*$/gm
@@ -98,7 +98,7 @@ export function withRealTime(file: string, text: string): string {
       `${file} uses ${other}, which fake timers can stop. Use the global timers or performance.now().`,
     )
   if (!code.includes('$realTime.')) return text
-  return `import { realTime as $realTime } from '@quorate/client/internal-time'\n${code}`
+  return `import { realTime as $realTime } from '@quorate/client/node/real-time'\n${code}`
 }
 
 /** Replaces the specifiers of Quorate's own modules. Examples in comments stay as they are. */
@@ -114,9 +114,9 @@ function rewriteImports(text: string, replace: (name: string) => string): string
 /** @returns the compiled module that `name` refers to. Declarations name the `.ts` file. */
 export function compiledModule(name: string, importer = ''): string {
   if (name.startsWith('.')) return posix.join(posix.dirname(importer), name.replace(/\.ts$/, '.js'))
-  const [, packageName, ...subpath] = name.split('/')
-  const entry = manifestOf(packageName!).exports[['.', ...subpath].join('/')]!
-  return posix.join('packages', packageName!, entry['default']!)
+  const module = workspaceFile(name, 'default')
+  if (module === undefined) throw new Error(`No workspace exports ${name}.`)
+  return module
 }
 
 export function targetOf(file: string): string {

@@ -5,30 +5,32 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Metafile, Plugin } from 'esbuild'
-import { rootDirectory } from './repository.ts'
+import { rootDirectory, workspaceFile } from './repository.ts'
 
-/** The packages that every request passes through, each after those that it imports. */
-const corePackages = ['protocol', 'tree', 'log', 'consensus', 'replica']
-const indexOf = (name: string): string => join(rootDirectory, 'packages', name, 'src/index.ts')
+/** This module imports, directly or not, the code that every request passes through. */
+const replica = join(rootDirectory, 'packages/replica/src/composition/server-replica.ts')
+const corePackages = 'protocol|tree|log|consensus|replica'
 
 /**
- * Keeps the core packages in one chunk. esbuild groups files by the entry points that reach them, so code that imports one of these
- * packages is made to import them all.
+ * Keeps the request path in one chunk. esbuild groups files by the entry points that reach them, so code that imports a file of the
+ * core packages is made to import the replica too.
  */
 export const oneCoreChunk: Plugin = {
   name: 'one-core-chunk',
   setup(bundle) {
-    const names = corePackages.join('|')
-    const isInCore = new RegExp(`[\\\\/]packages[\\\\/](${names})[\\\\/]src[\\\\/]`)
-    bundle.onResolve({ filter: new RegExp(`^@quorate/(${names})$`) }, (request) => {
-      const name = request.path.slice('@quorate/'.length)
-      return request.namespace === 'core' || isInCore.test(request.importer)
-        ? { path: indexOf(name), sideEffects: true }
-        : { path: name, namespace: 'core' }
-    })
+    const isInCore = new RegExp(`[\\\\/]packages[\\\\/](${corePackages})[\\\\/]src[\\\\/]`)
+    bundle.onResolve({ filter: /./, namespace: 'core' }, ({ path }) => ({
+      path,
+      sideEffects: path === replica,
+    }))
+    bundle.onResolve({ filter: new RegExp(`^@quorate/(${corePackages})/`) }, (request) =>
+      isInCore.test(request.importer) ? undefined : { path: request.path, namespace: 'core' },
+    )
     bundle.onLoad({ filter: /./, namespace: 'core' }, ({ path }) => {
-      const imports = corePackages.map((name) => `import '@quorate/${name}'\n`)
-      return { contents: `${imports.join('')}export * from '@quorate/${path}'\n` }
+      const file = join(rootDirectory, workspaceFile(path, 'source')!)
+      return {
+        contents: `import ${JSON.stringify(replica)}\nexport * from ${JSON.stringify(file)}\n`,
+      }
     })
   },
 }

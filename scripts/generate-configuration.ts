@@ -1,5 +1,7 @@
 /** Renders docs/reference/configuration.md from the server's table of keys. */
-import { type ConfigArea, type ConfigKey, configKeys, describeKind } from '@quorate/server'
+import type { ConfigArea, ConfigKey } from '@quorate/config/keys/config-key'
+import { configKeys } from '@quorate/config/keys/config-keys'
+import { describeKind } from '@quorate/config/values/config-value'
 
 const titles: Readonly<Record<ConfigArea, string>> = {
   basic: 'Basics',

@@ -1,5 +1,9 @@
 /** The lists of docs/reference/log-events.md: one for each area of the log code table and each level. */
-import { type LogArea, type LogCodeDescription, logCodes } from '@quorate/consensus'
+import {
+  type LogArea,
+  type LogCodeDescription,
+  logCodes,
+} from '@quorate/consensus/log-codes/log-codes'
 
 const sections: Readonly<Record<LogArea, { readonly title: string; readonly intro?: string }>> = {
   process: { title: 'Startup and shutdown' },

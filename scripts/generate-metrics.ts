@@ -1,5 +1,5 @@
 /** The lists of docs/reference/metrics.md: one for each group of the metric table and each type. */
-import { metricGroups } from '@quorate/admin/metrics'
+import { metricGroups } from '@quorate/admin/metrics/table/index'
 
 const titlesByType = {
   gauge: 'Gauges',

@@ -1,6 +1,6 @@
 /** Lists and reads the packages and files of the repository. Paths are relative to its root. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, sep } from 'node:path'
+import { dirname, join, relative, sep, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 export const rootDirectory: string = dirname(dirname(fileURLToPath(import.meta.url)))
@@ -63,4 +63,19 @@ export function manifestOf(name: string): Manifest {
 /** The version of the root package, which every package shares. */
 export function currentVersion(): string {
   return (JSON.parse(readText('package.json')) as Manifest).version
+}
+
+/**
+ * The file that a specifier such as `@quorate/tree/store/node-store` names, relative to the repository's root.
+ * @returns undefined if no workspace exports it
+ */
+export function workspaceFile(
+  specifier: string,
+  condition: 'source' | 'default',
+): string | undefined {
+  const [, name, path] = /^@quorate\/([^/]+)(?:\/(.+))?$/.exec(specifier) ?? []
+  if (name === undefined || !packageNames().includes(name)) return undefined
+  const { exports } = manifestOf(name)
+  const entry = path === undefined ? exports['.'] : (exports[`./${path}`] ?? exports['./*'])
+  return entry && posix.join('packages', name, entry[condition]!.replace('*', path ?? ''))
 }

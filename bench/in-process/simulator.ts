@@ -5,14 +5,11 @@
  * The first seeds are a warm-up, because most of their time is compilation. Seeds differ by a factor of five, as some servers take a
  * snapshot whenever they can, so many are needed.
  */
-import { OpCode } from '@quorate/protocol'
-import {
-  type Checker,
-  runRequest,
-  type RunRequest,
-  type SimulationOptions,
-  standardCheckers,
-} from '@quorate/simulator'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Checker } from '@quorate/simulator/checkers/checker'
+import { standardCheckers } from '@quorate/simulator/checkers/standard-checkers'
+import { runRequest, type RunRequest } from '@quorate/simulator/run-request'
+import type { SimulationOptions } from '@quorate/simulator/simulation'
 import { count, parseOptions, positive } from '../runner/options.ts'
 import { cpuUsSince } from '../runner/process-usage.ts'
 import { record } from '../runner/record.ts'

@@ -1,6 +1,8 @@
 /** The clients of one load process, and the steps that scenarios share. */
 import { randomInt } from 'node:crypto'
-import { decode, type MultiOp, statResponse } from '@quorate/protocol'
+import { statResponse } from '@quorate/protocol/client/client-records'
+import type { MultiOp } from '@quorate/protocol/client/multi-records'
+import { decode } from '@quorate/protocol/jute/codec'
 import { until } from '../../harness/wait.ts'
 import { LightClient } from './light-client.ts'
 import { exists, multi, sync } from './requests.ts'

@@ -4,7 +4,18 @@
  */
 import { randomInt } from 'node:crypto'
 import { connect, type Socket } from 'node:net'
-import * as wire from '@quorate/protocol'
+import {
+  connectRequest,
+  type ConnectRequest,
+  connectResponse,
+  type ConnectResponse,
+  replyHeader,
+  replyHeaderLength,
+} from '@quorate/protocol/client/connect-records'
+import { ErrorCode, errorName } from '@quorate/protocol/client/error-code'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode, encode } from '@quorate/protocol/jute/codec'
 import { frame } from '../../harness/frames.ts'
 import { newSession } from '../../harness/raw-client.ts'
 import { ping } from './requests.ts'
@@ -39,7 +50,7 @@ export class LightClient {
   readonly #ports: readonly number[]
   readonly #watches: Buffer[] = []
   #calls: Call[] = []
-  #session: wire.ConnectRequest
+  #session: ConnectRequest
   #zxid = 0
   #dialCount = 0
   #isConnected = false
@@ -52,7 +63,7 @@ export class LightClient {
   constructor(
     ports: readonly number[],
     timeoutMs: number = sessionTimeoutMs,
-    extensions: Pick<wire.ConnectRequest, 'capabilities'> = {},
+    extensions: Pick<ConnectRequest, 'capabilities'> = {},
   ) {
     this.#ports = ports
     this.#session = { ...newSession(timeoutMs), ...extensions }
@@ -107,7 +118,7 @@ export class LightClient {
     this.#missingBytes = 0
     this.#receivedAtMs = performance.now()
     const request = { ...this.#session, lastZxidSeen: this.#zxid }
-    this.#send(frame(wire.encode(wire.connectRequest, request)))
+    this.#send(frame(encode(connectRequest, request)))
   }
 
   #send(bytes: Buffer): void {
@@ -150,14 +161,14 @@ export class LightClient {
       this.#missingBytes -= usedBytes
       if (this.#missingBytes > 0) break
       if (this.#isConnected) this.#replied(this.#head.subarray(4))
-      else this.#connected(wire.decode(wire.connectResponse, this.#head.subarray(4)))
+      else this.#connected(decode(connectResponse, this.#head.subarray(4)))
       this.#head = empty
       chunk = chunk.subarray(usedBytes)
     }
     return true
   }
 
-  #connected({ timeOut, sessionId, passwd }: wire.ConnectResponse): void {
+  #connected({ timeOut, sessionId, passwd }: ConnectResponse): void {
     if (timeOut <= 0) {
       countError(this.#session.sessionId === 0n ? 'SessionRefused' : 'SessionExpired')
       return this.abandon()
@@ -170,21 +181,21 @@ export class LightClient {
 
   #replied(head: Buffer): void {
     const xid = head.readInt32BE(0)
-    if (xid === wire.Xid.notification) return this.onEvent?.()
-    if (xid === wire.Xid.ping) return
-    const { zxid, err } = wire.decode(wire.replyHeader, head)
+    if (xid === Xid.notification) return this.onEvent?.()
+    if (xid === Xid.ping) return
+    const { zxid, err } = decode(replyHeader, head)
     const { request, resolve } = this.#calls.shift()!
-    const body = head.subarray(wire.replyHeaderLength)
-    const code = err || (request.readInt32BE(8) === wire.OpCode.multi ? multiError(body) : 0)
+    const body = head.subarray(replyHeaderLength)
+    const code = err || (request.readInt32BE(8) === OpCode.multi ? multiError(body) : 0)
     this.#zxid = Math.max(this.#zxid, zxid)
-    if (code !== 0) countError(wire.errorName(code) ?? String(code))
+    if (code !== 0) countError(errorName(code) ?? String(code))
     resolve?.(code === 0 ? body : undefined)
-    if (code === wire.ErrorCode.SessionExpired) this.abandon()
+    if (code === ErrorCode.SessionExpired) this.abandon()
   }
 }
 
 function multiError(body: Buffer): number {
-  if (body.readInt32BE(0) !== wire.OpCode.error) return 0
-  const codes = wire.decode(wire.multiResponse, body).map((it) => ('err' in it ? it.err : 0))
+  if (body.readInt32BE(0) !== OpCode.error) return 0
+  const codes = decode(multiResponse, body).map((it) => ('err' in it ? it.err : 0))
   return codes.find((code) => code !== 0) ?? 0
 }

@@ -1,7 +1,8 @@
 /** The loads. Each is a generator that runs in a load process, starts in the phase "setup", and yields to begin the next phase. */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { Capability, CreateMode } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { type Crowd, inBatches, inFlight, times } from './crowd.ts'
 import { LightClient, sessionTimeoutMs } from './light-client.ts'
 import {

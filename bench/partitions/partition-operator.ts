@@ -1,6 +1,11 @@
 /** What an operator does with `quorate partitions`, through a session that stays open. The interoperability tests use it too. */
 import { ZooKeeper } from '@quorate/client'
-import type { AdminCalls, AdminReply, GroupId, PartitionOverview } from '@quorate/partition'
+import type {
+  AdminCalls,
+  AdminReply,
+  PartitionOverview,
+} from '@quorate/partition/admin/admin-messages'
+import type { GroupId } from '@quorate/partition/model/records'
 import { eventually } from '../../harness/wait.ts'
 import { ignoreConnectionLoss } from '../load/writes.ts'
 

@@ -1,7 +1,7 @@
 /** How soon all servers serve again after a long cut of the network, and after a leader's crash on slow disks or broken links. */
 import { spawnSync } from 'node:child_process'
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { runChecked } from '../../harness/run-program.ts'

@@ -2,8 +2,8 @@
 import { randomFillSync } from 'node:crypto'
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { JuteWriter } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { childrenPerParent, leafPath, parentPath } from '../load/zkbench.ts'
 
 const sliceBytes = 4 * 2 ** 20

@@ -1,7 +1,7 @@
 /** Compares Quorate with Apache ZooKeeper when clients and peers use mutual TLS, and its reads with a bare Node TLS server. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { DevelopmentCa } from '@quorate/server'
+import { DevelopmentCa } from '@quorate/security/development-ca'
 import { freePort } from '../../harness/ports.ts'
 import { serverKind, ServerProcess } from '../../harness/server-process.ts'
 import { figuresOf, unmixedLoads } from '../load/standard-loads.ts'

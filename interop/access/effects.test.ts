@@ -1,8 +1,11 @@
 /** The commands name the idle clients of every member, in each mode, and what they predict is what happens. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AccessChange, AccessReport } from '@quorate/admin/contract'
-import { authPacket, CreateMode, encode, OpCode, Xid } from '@quorate/protocol'
+import type { AccessChange, AccessReport } from '@quorate/admin/v1/contract/access'
+import { authPacket } from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import { Mutex } from '@quorate/recipes'
 import { quorateAt } from '../../harness/earlier-release.ts'
 import { quorate as current, type QuorateProgram } from '../../harness/quorate-server.ts'

@@ -6,7 +6,7 @@ import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { after, type TestContext } from 'node:test'
-import { collect } from '@quorate/backup'
+import { collect } from '@quorate/backup/directory/object-store'
 import { Minio, storeEnvironment } from '../../harness/minio.ts'
 import { Bucket } from '../../packages/server/src/features/backup/bucket/bucket.ts'
 

@@ -1,7 +1,8 @@
 /** Counts the operations that clients send through its proxies, as `500`, `500 in 22` or `500 with watch in 22`. */
-import { JuteReader, OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { ReadRequest } from '../../packages/replica/src/requests/read-request.ts'
-import { nextOperation } from '@quorate/tree/internal'
+import { nextOperation } from '@quorate/tree/prepare/write-request'
 import { WriteRequest } from '../../packages/tree/src/prepare/write-request.ts'
 import { onFrames } from '../../harness/frames.ts'
 import { TcpProxy } from '../../harness/tcp-proxy.ts'

@@ -2,7 +2,7 @@
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import { startServer } from '@quorate/testkit'
 import type { Locator } from 'playwright-core'
 import {

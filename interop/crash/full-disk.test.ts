@@ -1,7 +1,7 @@
 /** A standalone server with a full disk serves reads, and accepts writes again when there is space. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { dataLength, ephemeral, reconnect } from '../../harness/node-calls.ts'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'

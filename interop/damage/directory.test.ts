@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { test } from 'node:test'
 import type { ZooKeeper } from '@quorate/client'
-import { listFiles } from '@quorate/log/internal'
+import { listFiles } from '@quorate/log/directory/inventory'
 import { adminLogin } from '../../harness/admin-api.ts'
 import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { existsAt } from '../../harness/node-calls.ts'

@@ -1,11 +1,8 @@
 /** Holds what two servers showed in one step against each other, connection by connection. */
-import {
-  bytesEqual,
-  OpCode,
-  replyHeaderLength,
-  sessionPassword,
-  type SessionId,
-} from '@quorate/protocol'
+import { replyHeaderLength } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import {
   type IntendedDifference,
   type Mismatch,

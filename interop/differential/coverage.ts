@@ -1,5 +1,8 @@
 /** Which op was answered with which error, how often, and which of the possible pairs never came up. */
-import { decode, errorName, multiResponse, OpCode } from '@quorate/protocol'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import { normaliseReply } from './normal-reply.ts'
 import { typeName } from './request.ts'
 import { ServerView } from './server-view.ts'

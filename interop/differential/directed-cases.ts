@@ -2,7 +2,8 @@
  * One request for every pair of op and error that can be reached, so that each is seen in every run whatever the
  * seed. The pairs named here are the ones that a run must have seen.
  */
-import { digestId, OpCode } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Configuration } from './configurations.ts'
 import type { Cell } from './coverage.ts'
 import { type AclEntries, type Body, type Request, typeName } from './request.ts'

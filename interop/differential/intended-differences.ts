@@ -2,7 +2,10 @@
  * Every way in which our server answers otherwise than Apache ZooKeeper 3.8.0 on purpose, as narrow as it can be
  * told. Each use is counted; one that a long run never needs is reported, so that none outlives its reason.
  */
-import { decode, ErrorCode, multiResponse, type MultiResult, OpCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiResponse, type MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import type { NormalReply } from './normal-reply.ts'
 import type { Body, Text } from './request.ts'
 import type { ServerView } from './server-view.ts'

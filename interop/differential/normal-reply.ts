@@ -2,7 +2,9 @@
  * Frames from a server in normal form: every byte is kept, but for zxids, times, session ids and the order of
  * lists that have none. Equal normal forms mean that the servers said the same.
  */
-import { JuteReader, JuteWriter, OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { ServerView } from './server-view.ts'
 
 /** Copies one field or record from the reader to the writer, made comparable. */

@@ -1,7 +1,10 @@
 /** Requests that crash Apache ZooKeeper, make it leak or bypass its access control. They are sent to Quorate only. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
-import { createTtlRequest, ErrorCode, OpCode, openAcl, pathVersionRequest } from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { createTtlRequest, pathVersionRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { create, existsAt } from '../../harness/node-calls.ts'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'

@@ -1,20 +1,19 @@
 /** Reply bodies decoded for people. */
 import {
-  type Codec,
   create2Response,
-  decode,
   getAclResponse,
   getAllChildrenNumberResponse,
   getChildren2Response,
   getChildrenResponse,
   getDataResponse,
   getEphemeralsResponse,
-  multiResponse,
-  OpCode,
   pathRecord,
   statResponse,
   whoAmIResponse,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type Codec, decode } from '@quorate/protocol/jute/codec'
 
 const codecs = new Map<number, Codec<unknown>>([
   [OpCode.create, pathRecord],

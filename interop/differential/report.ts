@@ -1,5 +1,9 @@
 /** Differences in words: what was asked, what either server showed, and how to see it again. */
-import { connectResponse, decode, errorName, OpCode, watcherEvent } from '@quorate/protocol'
+import { watcherEvent } from '@quorate/protocol/client/client-records'
+import { connectResponse } from '@quorate/protocol/client/connect-records'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import type { Difference } from './comparison.ts'
 import type { Shown } from './intended-differences.ts'
 import { describeReplyBody, text } from './reply-text.ts'

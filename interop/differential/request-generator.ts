@@ -1,5 +1,6 @@
 /** Random requests: mostly ones that mean something, with every way of being wrong mixed in. */
-import { digestId, OpCode } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
   ephemeralPaths,
   guardedPaths,

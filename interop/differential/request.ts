@@ -2,7 +2,9 @@
  * Requests as plain data: printed in reports, encoded for the wire when they are sent. A path's `~` stands for the
  * root node of the round, so that the same steps can be run again beside what earlier runs left.
  */
-import { JuteWriter, OpCode, opName, writeMultiHeader } from '@quorate/protocol'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode, opName } from '@quorate/protocol/client/op-code'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 
 /** Text, null, or bytes that are no UTF-8 (as hex). */
 export type Text = string | null | { readonly hex: string }

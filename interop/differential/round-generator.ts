@@ -2,7 +2,7 @@
  * The steps of one round: a pure function of seed and round, so that a round can be run again alone. It knows
  * nothing of what servers answer; the pool of paths is so small that ops meet each other anyway.
  */
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { ephemeralPaths, guardedPaths, openPaths, quotaNodes, quotaPaths } from './path-pool.ts'
 import { Random, seedOf } from './random.ts'
 import { type Body, mayWrite, type Request } from './request.ts'

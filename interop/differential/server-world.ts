@@ -2,13 +2,11 @@
 import {
   connectRequest,
   connectResponse,
-  decode,
-  encode,
-  OpCode,
   replyHeader,
-  type SessionId,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { FrameTimeoutError, newSession, RawClient } from '../../harness/raw-client.ts'
 import { encodeBody, mayWrite, type Request } from './request.ts'
 import { ServerView } from './server-view.ts'

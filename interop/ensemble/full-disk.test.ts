@@ -1,7 +1,9 @@
 /** A member with a full disk keeps serving as an observer, and becomes a voter again when there is space. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { ErrorCode, OpCode, pathWatchRequest } from '@quorate/protocol'
+import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import {

@@ -3,7 +3,7 @@
  * quorum again.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Prng } from '@quorate/simulator'
+import type { Prng } from '@quorate/simulator/prng'
 import type { FaultMember } from './fault-member.ts'
 import type { Endpoint, Impairment } from './network/fault-network.ts'
 import { between, leaderOrVoter, type Scene } from './scene.ts'

@@ -3,7 +3,7 @@
  * can overlap if they are of different families, so that healing one does not affect the other.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Prng } from '@quorate/simulator'
+import type { Prng } from '@quorate/simulator/prng'
 import { faultKinds, type FaultKind, type RunningFault } from './faults.ts'
 import type { Scene } from './scene.ts'
 

@@ -1,5 +1,5 @@
 /** The servers, network and load that faults act on. */
-import type { Prng } from '@quorate/simulator'
+import type { Prng } from '@quorate/simulator/prng'
 import type { FaultMember } from './fault-member.ts'
 import type { Load } from './load/load.ts'
 import type { FaultNetwork, Endpoint, Link } from './network/fault-network.ts'

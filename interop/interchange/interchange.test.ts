@@ -4,7 +4,11 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { getEphemeralsRequest, getEphemeralsResponse, OpCode } from '@quorate/protocol'
+import {
+  getEphemeralsRequest,
+  getEphemeralsResponse,
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { startApache } from '../../harness/apache-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'

@@ -1,17 +1,16 @@
 /** A tree with everything that a data directory can hold. */
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
-  CreateMode,
   createRequest,
   createTtlRequest,
-  digestId,
-  multiRequest,
-  OpCode,
-  openAcl,
   pathVersionRequest,
   setAclRequest,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { RawReply, RawSession } from '../../harness/raw-session.ts'
 import { authenticate } from './tree-dump.ts'
 

@@ -1,19 +1,18 @@
 /** All that a server tells of its tree, so that two servers on the same data can be held against each other. */
+import type { Acl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   authPacket,
-  type Codec,
-  decode,
-  type GetAclResponse,
   getAclResponse,
+  type GetAclResponse,
   getChildrenResponse,
-  type GetDataResponse,
   getDataResponse,
-  OpCode,
+  type GetDataResponse,
   pathRecord,
   pathWatchRequest,
-  type Stat,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { type Codec, decode } from '@quorate/protocol/jute/codec'
 import { RawSession } from '../../harness/raw-session.ts'
 
 const nodesAtOnce = 50

@@ -6,7 +6,7 @@
  * 2. At the end, all servers are running and no worker is suspended.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Prng } from '@quorate/simulator'
+import type { Prng } from '@quorate/simulator/prng'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'
 import { nowUs, exclusiveLocks } from './events.ts'

@@ -5,8 +5,8 @@
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { LogFileReader } from '@quorate/log'
-import { NodeDisk } from '@quorate/server'
+import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
+import { NodeDisk } from '@quorate/server/disk/node-disk'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 
 const epochFactor = 2 ** 32

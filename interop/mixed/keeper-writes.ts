@@ -1,17 +1,15 @@
 /** A Quorate leader logs the writes of ClickHouse Keeper as ordinary multis, which Apache ZooKeeper must apply with the same result. */
 import assert from 'node:assert/strict'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
   createRequest,
-  ErrorCode,
-  type MultiOp,
-  multiRequest,
-  multiResponse,
-  openAcl,
-  OpCode,
-  pathLimitRequest,
   pathWatchRequest,
   statResponse,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { pathLimitRequest } from '@quorate/protocol/client/keeper-records'
+import { type MultiOp, multiRequest, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Ensemble } from '../../harness/ensemble.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'

@@ -1,5 +1,5 @@
 /** The settings of mixed ensembles, which allow every type of node to be created and read. */
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import type { KindName } from '../../harness/ensemble-member.ts'
 import type { EnsembleOptions } from '../../harness/ensemble.ts'
 

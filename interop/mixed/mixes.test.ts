@@ -1,7 +1,12 @@
 /** Apache's servers and ours in one ensemble: each mix, each kind leading, observers of either kind. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { EventType, getEphemeralsRequest, getEphemeralsResponse, OpCode } from '@quorate/protocol'
+import {
+  getEphemeralsRequest,
+  getEphemeralsResponse,
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { fourLetterWord, serverMetrics } from '../../harness/four-letter-words.ts'

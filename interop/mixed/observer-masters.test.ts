@@ -1,7 +1,7 @@
 /** Observers of either kind that are served by followers of either kind, and go on to another one when theirs is lost. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { EventType } from '@quorate/protocol'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { serverMetrics } from '../../harness/four-letter-words.ts'

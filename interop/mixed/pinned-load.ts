@@ -6,26 +6,25 @@
  */
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
   addWatchRequest,
-  CreateMode,
   createRequest,
   createTtlRequest,
-  encode,
-  ErrorCode,
   getChildrenResponse,
   getEphemeralsRequest,
-  multiRequest,
-  OpCode,
-  openAcl,
-  opName,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   setAclRequest,
   setDataRequest,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode, opName } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'
 import { create } from '../../harness/node-calls.ts'

@@ -1,7 +1,9 @@
 /** A session is taken over through a Quorate learner while a write of its previous owner waits for a quorum. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateMode, decode, pathRecord } from '@quorate/protocol'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { decode } from '@quorate/protocol/jute/codec'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { fourLetterWord } from '../../harness/four-letter-words.ts'
 import { RawSession } from '../../harness/raw-session.ts'

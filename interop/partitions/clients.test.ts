@@ -2,14 +2,11 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import {
-  AddWatchMode,
-  addWatchRequest,
-  CreateMode,
-  decode,
-  OpCode,
-  pathRecord,
-} from '@quorate/protocol'
+import { addWatchRequest, pathRecord } from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { AddWatchMode } from '@quorate/protocol/client/watch-event'
+import { decode } from '@quorate/protocol/jute/codec'
 import { ChildProgram } from '../../harness/child-program.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'
 import { RawSession } from '../../harness/raw-session.ts'

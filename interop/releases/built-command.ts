@@ -1,7 +1,7 @@
 /** Runs the built `quorate` command in a scratch directory, unaffected by the caller's variables. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import type { ChildProgram } from '../../harness/child-program.ts'
 import { quorate } from '../../harness/quorate-server.ts'
 import type { ProgramResult } from '../../harness/run-program.ts'

@@ -3,21 +3,18 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { creatorAcl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
   authPacket,
   createRequest,
-  CreateMode,
-  creatorAcl,
-  type MultiOp,
-  multiRequest,
-  openAcl,
-  OpCode,
   pathVersionRequest,
-  Perms,
   reconfigRequest,
   setAclRequest,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { startApache } from '../../harness/apache-server.ts'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'

@@ -4,14 +4,11 @@
  */
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  DevelopmentCa,
-  type IssuedCertificate,
-  type LogLine,
-  resolveConfig,
-  type RunningServer,
-  startServer,
-} from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
+import { DevelopmentCa, type IssuedCertificate } from '@quorate/security/development-ca'
+import type { RunningServer } from '@quorate/server/lifecycle/running-server'
+import { startServer } from '@quorate/server/lifecycle/start-server'
+import type { LogLine } from '@quorate/server/logging/server-log'
 import { eventually } from '../../harness/wait.ts'
 import { freePorts } from '../../harness/ports.ts'
 

@@ -5,35 +5,31 @@
 import { hash, randomUUID } from 'node:crypto'
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls, type SecureVersion } from 'node:tls'
+import { Perms } from '@quorate/protocol/client/acl'
+import { createRequest, saslToken, setDataRequest } from '@quorate/protocol/client/client-records'
 import {
-  type Codec,
   connectRequest,
   connectResponse,
   type ConnectResponse,
-  createRequest,
-  decodeQuorumAuthHeader,
-  DigestMd5Responder,
-  encode,
-  encodeElectionHello,
-  encodeLearnerInfo,
-  encodeNotification,
-  encodeQuorumAuthPacket,
-  ErrorCode,
-  JuteReader,
-  learnerProtocolVersion,
-  OpCode,
-  PacketType,
-  PeerState,
-  Perms,
-  quorumAuthHeaderLength,
-  quorumPacket,
   replyHeader,
   requestHeader,
-  saslToken,
-  type SessionId,
-  setDataRequest,
-} from '@quorate/protocol'
-import type { IssuedCertificate } from '@quorate/server'
+} from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type Codec, encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { encodeElectionHello } from '@quorate/protocol/peer/election-hello'
+import { encodeLearnerInfo, learnerProtocolVersion } from '@quorate/protocol/peer/learner-records'
+import { encodeNotification, PeerState } from '@quorate/protocol/peer/notification'
+import {
+  decodeQuorumAuthHeader,
+  encodeQuorumAuthPacket,
+  quorumAuthHeaderLength,
+} from '@quorate/protocol/peer/quorum-auth-packet'
+import { PacketType, quorumPacket } from '@quorate/protocol/peer/quorum-packet'
+import { DigestMd5Responder } from '@quorate/protocol/sasl/digest-md5'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { IssuedCertificate } from '@quorate/security/development-ca'
 import { frame } from '../../harness/frames.ts'
 import { newSession } from '../../harness/raw-client.ts'
 import type { PortName, Target } from './refusals-ensemble.ts'

@@ -6,7 +6,8 @@
  */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { DevelopmentCa, type IssueOptions, type LogCode } from '@quorate/server'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { DevelopmentCa, type IssueOptions } from '@quorate/security/development-ca'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { eventually } from '../../harness/wait.ts'
 import {

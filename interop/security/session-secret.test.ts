@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { sessionPassword } from '@quorate/protocol'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 

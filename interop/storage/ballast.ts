@@ -1,7 +1,9 @@
 /** Nodes that are written once, so that the tree is larger than the smallest cache and takes a while to copy. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { decode, getDataResponse, OpCode, pathWatchRequest } from '@quorate/protocol'
+import { getDataResponse, pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import { RawSession } from '../../harness/raw-session.ts'
 
 export const storedMode: readonly string[] = [

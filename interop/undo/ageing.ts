@@ -1,6 +1,6 @@
 /** Ages the history and the files of an ensemble with ordinary writes. `fillers` has one node of each group, in the order of the groups. */
 import { globSync } from 'node:fs'
-import { readSubtreePage } from '@quorate/client/internal'
+import { readSubtreePage } from '@quorate/client/changes/undo-calls'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { eventually } from '../../harness/wait.ts'
 import type { ModeServers } from '../mode-servers.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
 import { groupMember, queue } from '@quorate/recipes'
-import { sequenceMarker } from '@quorate/tree/internal'
+import { sequenceMarker } from '@quorate/tree/prepare/sequential-path'
 import { until } from '../../harness/wait.ts'
 import type { ModeServers } from '../mode-servers.ts'
 

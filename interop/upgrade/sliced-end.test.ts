@@ -1,7 +1,8 @@
 /** A rolling upgrade while 0.7.0 ends a session in slices (ADR 70). `INTEROP_SLICED_END` has modes of `ModeServers`, separated by spaces. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateMode, OpCode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { quorateAt } from '../../harness/earlier-release.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'

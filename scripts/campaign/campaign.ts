@@ -1,6 +1,7 @@
 /** Runs the seeds that a campaign's record does not have yet. */
-import { argumentsOf, reportRun } from '@quorate/simulator'
-import type { RunPool } from '@quorate/simulator/internal'
+import { reportRun } from '@quorate/simulator/report'
+import { argumentsOf } from '@quorate/simulator/run-request'
+import type { RunPool } from '@quorate/simulator/node/worker-pool'
 import { modeOf, requestOf } from './modes.ts'
 import type { CampaignRecord } from './record.ts'
 

@@ -1,5 +1,7 @@
 /** The engine and the options with which a campaign runs each seed. */
-import { type ConsensusName, consensusNames, Prng, type RunRequest } from '@quorate/simulator'
+import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
+import { Prng } from '@quorate/simulator/prng'
+import type { RunRequest } from '@quorate/simulator/run-request'
 
 export interface Mode {
   readonly name: string

@@ -1,6 +1,6 @@
 /** Runs checks in a child process, which is replaced when a mutant has ended or blocked it. */
 import { type ChildProcess, fork } from 'node:child_process'
-import type { RunRequest } from '@quorate/simulator'
+import type { RunRequest } from '@quorate/simulator/run-request'
 import { compileCache, lowCpuFlags } from '../test-runner.ts'
 
 /** Tests of one file (by default all), or one seed. */

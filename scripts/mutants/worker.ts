@@ -33,7 +33,7 @@ for (const event of ['uncaughtException', 'unhandledRejection'])
   process.on(event, (error) => (uncaught = String(error)))
 
 async function run(check: Check): Promise<Outcome> {
-  const simulator = 'request' in check ? await import('@quorate/simulator') : undefined
+  const simulator = 'request' in check ? await import('@quorate/simulator/run-request') : undefined
   const parts: Part[] = []
   let last = { cpuMs: cpuMs(), wallMs: Number(process.hrtime.bigint()) / 1e6 }
   const ran = (position?: number): void => {

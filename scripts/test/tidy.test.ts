@@ -1,8 +1,8 @@
 /** Checks of the repository as a whole: what no compiler or linter looks at. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { logCodes } from '@quorate/consensus'
-import { ErrorCode } from '@quorate/protocol'
+import { logCodes } from '@quorate/consensus/log-codes/log-codes'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { allSyntaxes } from '../generate-command-line.ts'
 import { allErrorCodeFamilies } from '../generate-errors.ts'
 import { replaceRegion } from '../generated-region.ts'

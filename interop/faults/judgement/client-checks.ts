@@ -2,28 +2,25 @@
  * Runs the simulator's checkers on the clients' observations and the history in the servers' logs. The checkers get the whole history
  * first, so they check that an observed transaction was eventually committed, not that it was committed at the time.
  */
-import {
-  AcknowledgedWrites,
-  AppliedOnce,
-  type Checker,
-  CommittedTree,
-  EphemeralOwners,
-  isRead,
-  Linearizability,
-  Liveness,
-  MultiAtomicity,
-  NodeRemovals,
-  type Observation,
-  QuotaLimits,
-  ReadOnlyService,
-  ReadState,
-  RealTimeOrder,
-  RecoveredState,
-  ReplyOrder,
-  type TxnHistory,
-  WatchOrder,
-  ZxidOrder,
-} from '@quorate/simulator'
+import { type Checker, isRead } from '@quorate/simulator/checkers/checker'
+import { AcknowledgedWrites } from '@quorate/simulator/checkers/consensus/acknowledged-writes'
+import { AppliedOnce } from '@quorate/simulator/checkers/consensus/applied-once'
+import { Liveness } from '@quorate/simulator/checkers/consensus/liveness'
+import { ReadOnlyService } from '@quorate/simulator/checkers/consensus/read-only-service'
+import { RecoveredState } from '@quorate/simulator/checkers/consensus/recovered-state'
+import { ZxidOrder } from '@quorate/simulator/checkers/consensus/zxid-order'
+import { Linearizability } from '@quorate/simulator/checkers/linearizability'
+import { MultiAtomicity } from '@quorate/simulator/checkers/multi-atomicity'
+import { NodeRemovals } from '@quorate/simulator/checkers/node-removals'
+import { QuotaLimits } from '@quorate/simulator/checkers/quota-limits'
+import { ReadState } from '@quorate/simulator/checkers/read-state'
+import { RealTimeOrder } from '@quorate/simulator/checkers/real-time-order'
+import { ReplyOrder } from '@quorate/simulator/checkers/reply-order'
+import { EphemeralOwners } from '@quorate/simulator/checkers/sessions/ephemeral-owners'
+import { WatchOrder } from '@quorate/simulator/checkers/watch-order'
+import { CommittedTree } from '@quorate/simulator/history/committed-tree'
+import type { Observation } from '@quorate/simulator/history/observation'
+import type { TxnHistory } from '@quorate/simulator/history/txn-history'
 import type { Observed } from '../load/load.ts'
 
 /** Tells the checkers that there is an ensemble, and a history. */

@@ -10,10 +10,13 @@
  */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
-import { type DataFile, listLogs, listSnapshots, LogFileReader } from '@quorate/log'
-import { counterOf, decode, txn as txnCodec, type Zxid } from '@quorate/protocol'
-import { NodeDisk } from '@quorate/server'
-import { formatZxid, TxnHistory } from '@quorate/simulator'
+import { type DataFile, listLogs, listSnapshots } from '@quorate/log/disk/data-directories'
+import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txn as txnCodec } from '@quorate/protocol/txn/txn-records'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { NodeDisk } from '@quorate/server/disk/node-disk'
+import { formatZxid, TxnHistory } from '@quorate/simulator/history/txn-history'
 import type { LogRecords } from './log-evidence.ts'
 
 /** A server whose data directory this process can read. */

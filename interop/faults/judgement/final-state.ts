@@ -2,8 +2,11 @@
  * Checks the final state: all members serve the same tree and have equal digests, and replaying the logged history gives that tree.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { ErrorCode, type Zxid } from '@quorate/protocol'
-import { CommittedTree, type NodeView, type TxnHistory } from '@quorate/simulator'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { CommittedTree } from '@quorate/simulator/history/committed-tree'
+import type { NodeView } from '@quorate/simulator/history/tree-view'
+import type { TxnHistory } from '@quorate/simulator/history/txn-history'
 import { eventually } from '../../../harness/wait.ts'
 import { dumpTree, type NodeDump, NodeUnreadable } from '../../interchange/tree-dump.ts'
 import type { FaultMember } from '../fault-member.ts'

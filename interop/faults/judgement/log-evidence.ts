@@ -1,6 +1,6 @@
 /** Summarises the transaction logs of a failed run in a few lines, for when only the end of its output is kept. */
-import { epochOf, type Zxid } from '@quorate/protocol'
-import { formatZxid, type TxnHistory } from '@quorate/simulator'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { formatZxid, type TxnHistory } from '@quorate/simulator/history/txn-history'
 
 export interface LogRecords {
   /** The zxids in each server's log after it has stopped, in order. */

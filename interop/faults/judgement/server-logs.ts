@@ -1,5 +1,5 @@
 /** Reads the servers' own logs for the leader of each term, and for codes that must never appear. */
-import { LeaderEpochs } from '@quorate/simulator'
+import { LeaderEpochs } from '@quorate/simulator/checkers/consensus/leader-epochs'
 import type { FaultMember } from '../fault-member.ts'
 
 interface LogLine {

@@ -1,15 +1,13 @@
 /**
  * Runs the simulator's clients against real servers, and records their observations for the checkers.
  */
-import {
-  createWorkload,
-  FaultCounts,
-  Host,
-  type Observation,
-  type Prng,
-  SimulatedClient,
-  type World,
-} from '@quorate/simulator'
+import { SimulatedClient } from '@quorate/simulator/client/simulated-client'
+import { FaultCounts } from '@quorate/simulator/faults/fault-counts'
+import type { Observation } from '@quorate/simulator/history/observation'
+import { Host } from '@quorate/simulator/host'
+import type { Prng } from '@quorate/simulator/prng'
+import { createWorkload } from '@quorate/simulator/workload/mixed-workload'
+import type { World } from '@quorate/simulator/world'
 import type { Address } from '../network/fault-network.ts'
 import { RealTime } from './real-time.ts'
 import { SocketNetwork } from './socket-network.ts'

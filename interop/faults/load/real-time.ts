@@ -2,7 +2,8 @@
  * Advances the simulator's clock with real time, so that simulated clients can use real sockets. Before an external event is handled,
  * everything that is due runs.
  */
-import { EventLog, type LineSink, Scheduler } from '@quorate/simulator'
+import { EventLog, type LineSink } from '@quorate/simulator/event-log'
+import { Scheduler } from '@quorate/simulator/scheduler'
 
 const stepMs = 2
 

@@ -1,12 +1,9 @@
 /** Real sockets as the network of the simulation's clients. */
 import { connect, type Socket } from 'node:net'
-import type {
-  ClientEndpoint,
-  ClientNetwork,
-  DialHandler,
-  EndpointHandler,
-  Host,
-} from '@quorate/simulator'
+import type { ClientEndpoint, ClientNetwork } from '@quorate/simulator/client/client-network'
+import type { Host } from '@quorate/simulator/host'
+import type { EndpointHandler } from '@quorate/simulator/network/endpoint'
+import type { DialHandler } from '@quorate/simulator/network/network'
 import type { Address } from '../network/fault-network.ts'
 import type { RealTime } from './real-time.ts'
 

@@ -2,7 +2,7 @@
  * Chooses the network of a run. It uses network namespaces if the kernel supports every fault. Otherwise (netem is an optional module),
  * even seeds use relays and odd seeds use namespaces, so that both real packet loss and delays are tested.
  */
-import type { Prng } from '@quorate/simulator'
+import type { Prng } from '@quorate/simulator/prng'
 import type { FaultNetwork, NetworkPlan } from './fault-network.ts'
 import { NamespaceNetwork } from './namespace-network.ts'
 import { RelayNetwork } from './relay-network.ts'

@@ -3,7 +3,7 @@
  * servers by its own proxy ports, so that the source of every connection is known.
  */
 import assert from 'node:assert/strict'
-import type { Prng } from '@quorate/simulator'
+import type { Prng } from '@quorate/simulator/prng'
 import { freePorts } from '../../../harness/ports.ts'
 import type { TcpProxy } from '../../../harness/tcp-proxy.ts'
 import {

@@ -7,7 +7,7 @@
  * 3. The buffer is bounded, as in a kernel. When it is full, the sender is blocked.
  */
 import { type Socket } from 'node:net'
-import type { Prng } from '@quorate/simulator'
+import type { Prng } from '@quorate/simulator/prng'
 import { TcpProxy } from '../../../harness/tcp-proxy.ts'
 
 const waitingBytesMax = 262_144

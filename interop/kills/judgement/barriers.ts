@@ -5,8 +5,8 @@
  * 2. A worker leaves only after all members that were present at the opening have gone.
  * 3. A worker passes the gate only if it was open at some time during the wait.
  */
-import { OpCode } from '@quorate/protocol'
-import type { TxnHistory } from '@quorate/simulator'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { TxnHistory } from '@quorate/simulator/history/txn-history'
 import { membersPerBarrier, paths, roundPath } from '../events.ts'
 import type { Findings, CheckInput } from './check-input.ts'
 

@@ -1,5 +1,6 @@
 /** The input and output of the checks in this folder: what a run recorded, and what a check found in it. */
-import type { CommittedTree, TxnHistory } from '@quorate/simulator'
+import type { CommittedTree } from '@quorate/simulator/history/committed-tree'
+import type { TxnHistory } from '@quorate/simulator/history/txn-history'
 import type { JournalEntry } from '../events.ts'
 import type { Pause } from '../worker-process.ts'
 

@@ -6,7 +6,7 @@
  * 2. No ID is generated twice.
  * 3. Within the life of one client, the observed configuration never goes back.
  */
-import type { CommittedTree } from '@quorate/simulator'
+import type { CommittedTree } from '@quorate/simulator/history/committed-tree'
 import { paths, sectionPath, exclusiveLocks } from '../events.ts'
 import type { Findings, WorkerEntry, CheckInput } from './check-input.ts'
 

@@ -5,8 +5,8 @@
  * 2. A member is reported as gone only if its node was deleted since it was last reported as alive.
  * 3. Every detector that stays running and connected reports a killed member as lost within a bounded time.
  */
-import type { Zxid } from '@quorate/protocol'
-import { firstState } from '@quorate/simulator'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { firstState } from '@quorate/simulator/history/node-states'
 import { beatMs, paths } from '../events.ts'
 import { ConnectedPeriods } from './connected-periods.ts'
 import type { Findings, WorkerEntry, CheckInput } from './check-input.ts'

@@ -4,8 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { OpCode, openAcl, type SessionId, type Txn, type TxnBody } from '@quorate/protocol'
-import { TxnHistory } from '@quorate/simulator'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { TxnHistory } from '@quorate/simulator/history/txn-history'
 import {
   paths,
   roundPath,

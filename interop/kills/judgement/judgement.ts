@@ -2,18 +2,15 @@
  * Checks the workers' journals against the history in the servers' logs. It uses the simulator's checkers for the recipes that they
  * cover, and those in this folder for the others.
  */
-import {
-  type Checker,
-  CommittedTree,
-  FencingTokens,
-  isRead,
-  LockExclusion,
-  MemberViews,
-  NodeRemovals,
-  type Observation,
-  PartitionShares,
-  SharedData,
-} from '@quorate/simulator'
+import { type Checker, isRead } from '@quorate/simulator/checkers/checker'
+import { NodeRemovals } from '@quorate/simulator/checkers/node-removals'
+import { FencingTokens } from '@quorate/simulator/checkers/recipes/fencing-tokens'
+import { LockExclusion } from '@quorate/simulator/checkers/recipes/lock-exclusion'
+import { MemberViews } from '@quorate/simulator/checkers/recipes/member-views'
+import { PartitionShares } from '@quorate/simulator/checkers/recipes/partition-shares'
+import { SharedData } from '@quorate/simulator/checkers/recipes/shared-data'
+import { CommittedTree } from '@quorate/simulator/history/committed-tree'
+import type { Observation } from '@quorate/simulator/history/observation'
 import { paths, sharedItems, type WorkerEvent } from '../events.ts'
 import { judgeBarriers } from './barriers.ts'
 import { judgeCounts } from './counts.ts'

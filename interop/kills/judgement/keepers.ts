@@ -6,8 +6,8 @@
  * 2. After its owner is killed, the node is deleted within its TTL, plus the leader's check intervals for the child and its container,
  *    plus some slack. A new leader restarts that time.
  */
-import { OpCode } from '@quorate/protocol'
-import type { TxnHistory } from '@quorate/simulator'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { TxnHistory } from '@quorate/simulator/history/txn-history'
 import { paths, ttlMs } from '../events.ts'
 import { ConnectedPeriods } from './connected-periods.ts'
 import type { Findings, CheckInput, WorkerRecord } from './check-input.ts'

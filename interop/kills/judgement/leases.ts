@@ -7,7 +7,7 @@
  * A claim lasts from a time when the lease had been granted to the last time when it was still valid. The worker reads the clock before
  * it checks the lease, so a pause in between can only shorten the claim.
  */
-import { holdersMax } from '@quorate/simulator'
+import { holdersMax } from '@quorate/simulator/workload/contended'
 import type { Findings, WorkerEntry, CheckInput } from './check-input.ts'
 
 interface Claim {

@@ -1,6 +1,6 @@
 /** Converts journal entries into observations for the simulator's checkers. */
-import type { SessionId } from '@quorate/protocol'
-import type { Observation } from '@quorate/simulator'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Observation } from '@quorate/simulator/history/observation'
 import { beginning } from '../../faults/judgement/client-checks.ts'
 import { paths } from '../events.ts'
 import type { WorkerEntry, CheckInput } from './check-input.ts'

@@ -2,7 +2,7 @@
 import type { ZooKeeper } from '@quorate/client'
 import { ZooKeeperError } from '@quorate/client'
 import { RecipeError } from '@quorate/recipes'
-import type { Prng } from '@quorate/simulator'
+import type { Prng } from '@quorate/simulator/prng'
 import type { WorkerEvent } from '../events.ts'
 
 export interface WorkerContext {

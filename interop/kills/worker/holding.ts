@@ -6,7 +6,7 @@ import { appendFileSync } from 'node:fs'
 import type { GuardedWriter, HeldLock } from '@quorate/recipes'
 import { RecipeError } from '@quorate/recipes'
 import { ZooKeeperError } from '@quorate/client'
-import type { Stat } from '@quorate/protocol'
+import type { Stat } from '@quorate/protocol/client/stat'
 import { nowUs, sectionPath, type ExclusiveLock } from '../events.ts'
 import { isInDoubt, recordNotCounted, type WorkerContext } from './context.ts'
 

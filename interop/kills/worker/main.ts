@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
-import { Prng } from '@quorate/simulator'
+import { Prng } from '@quorate/simulator/prng'
 import { nowUs, type WorkerEvent } from '../events.ts'
 import { goRounds, passGate } from './barriers.ts'
 import { type ItemState, putItems, takeItems } from './items.ts'

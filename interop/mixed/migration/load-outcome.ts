@@ -1,6 +1,7 @@
 /** What a load leaves behind: all that was acknowledged, and nothing that was to go. */
 import assert from 'node:assert/strict'
-import { getChildrenResponse, OpCode, pathWatchRequest } from '@quorate/protocol'
+import { getChildrenResponse, pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Ensemble } from '../../../harness/ensemble.ts'
 import { eventually } from '../../../harness/wait.ts'
 import { RawSession } from '../../../harness/raw-session.ts'

@@ -1,14 +1,14 @@
 /** Containers and nodes with a time to live: each must be gone some time after it is no longer needed, whoever leads. */
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
-  CreateMode,
   createRequest,
   createTtlRequest,
   getChildrenResponse,
-  OpCode,
-  openAcl,
   pathVersionRequest,
   pathWatchRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { RawSession } from '../../../harness/raw-session.ts'
 import { eventually } from '../../../harness/wait.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { until } from '../../../harness/wait.ts'
 import { adminProperties, type Properties } from '../built-command.ts'
 import { FixtureSession } from './fixture-session.ts'

@@ -3,16 +3,14 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import {
   authPacket,
-  decode,
-  encode,
   getAclResponse,
   getChildrenResponse,
   getDataResponse,
-  OpCode,
   pathRecord,
-  type SessionId,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { RawSession } from '../../../harness/raw-session.ts'
 import { children, createSequential, get, getAcl, type Request } from './requests.ts'
 

@@ -1,7 +1,7 @@
 /** The check of a fixture that holds every kind of node: compare, use, write, restart and compare again. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { serverMetrics } from '../../../harness/four-letter-words.ts'
 import { until } from '../../../harness/wait.ts'
 import { type Properties, superuser } from '../built-command.ts'

@@ -1,20 +1,18 @@
 /** Requests for raw sessions, so that the data check does not depend on the client library. */
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
-  type Codec,
-  CreateMode,
   createRequest,
   createTtlRequest,
-  type MultiOp,
-  multiRequest,
-  OpCode,
-  openAcl,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   setAclRequest,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Codec } from '@quorate/protocol/jute/codec'
 import type { RawSession } from '../../../harness/raw-session.ts'
 
 export interface Request {

@@ -4,19 +4,12 @@
  */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
-import {
-  CreateMode,
-  digestId,
-  ErrorCode,
-  type MultiOp,
-  OpCode,
-  openAcl,
-  Perms,
-  readAcl,
-  creatorAcl,
-  ttlMax,
-  type Acl,
-} from '@quorate/protocol'
+import { type Acl, creatorAcl, openAcl, Perms, readAcl } from '@quorate/protocol/client/acl'
+import { CreateMode, ttlMax } from '@quorate/protocol/client/create-mode'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { MultiOp } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { runChecked } from '../../../harness/run-program.ts'
 import { until } from '../../../harness/wait.ts'
 import type { StoredSession } from './fixture-session.ts'

@@ -1,15 +1,13 @@
 /** What the route modules share. */
-import type { HistogramView } from '@quorate/replica'
-import type {
-  AdminConfig,
-  EffectiveSetting,
-  LogCode,
-  LogSink,
-  RunningServer,
-  ServerConfig,
-  ServerOperations,
-} from '@quorate/server'
-import type { ConfigReloader } from '@quorate/server/internal'
+import type { HistogramView } from '@quorate/replica/monitoring/histogram'
+import type { AdminConfig } from '@quorate/config/admin/admin-config'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { EffectiveSetting } from '@quorate/config/settings/settings'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { RunningServer } from '@quorate/server/lifecycle/running-server'
+import type { LogSink } from '@quorate/server/logging/server-log'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ConfigReloader } from '@quorate/server/lifecycle/config-reloader'
 import type {
   FastifyBaseLogger,
   FastifyInstance,

@@ -1,20 +1,19 @@
 /** Opens the HTTP ports of one server. Only the sockets are bound here; the HTTP code is loaded when the first client connects. */
 import { setMaxListeners } from 'node:events'
-import {
-  type AdminConfig,
-  type EffectiveSetting,
-  ExitCode,
-  type LogCode,
-  type LogSink,
-  type MetricsPortConfig,
-  openHttps,
-  RateLimitedLog,
-  type RunningServer,
-  type ServerConfig,
-  ServerError,
-} from '@quorate/server'
-import { Administrator, assignLive, type ConfigReloader } from '@quorate/server/internal'
-import { Histogram, type HistogramView } from '@quorate/replica'
+import type { AdminConfig } from '@quorate/config/admin/admin-config'
+import type { MetricsPortConfig } from '@quorate/config/admin/metrics-config'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { EffectiveSetting } from '@quorate/config/settings/settings'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { RunningServer } from '@quorate/server/lifecycle/running-server'
+import { ExitCode, ServerError } from '@quorate/server/lifecycle/server-error'
+import { openHttps } from '@quorate/server/lifecycle/server-security'
+import { RateLimitedLog } from '@quorate/server/logging/rate-limited-log'
+import type { LogSink } from '@quorate/server/logging/server-log'
+import { assignLive } from '@quorate/config/reload/live-config'
+import type { ConfigReloader } from '@quorate/server/lifecycle/config-reloader'
+import { Administrator } from '@quorate/server/secrets/administrator'
+import { Histogram, type HistogramView } from '@quorate/replica/monitoring/histogram'
 import type { AdminContext } from './admin-context.ts'
 import { HttpError } from './http-error.ts'
 import { LazyListener } from './listener/lazy-listener.ts'

@@ -1,7 +1,7 @@
 /** Servers with an admin port, and an HTTP client that can send any header. */
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import { type Settings, startServer, type TestServer } from '@quorate/testkit'
 
 export const administratorLogin = 'super:test-password'

@@ -1,4 +1,4 @@
-import { formatTime } from '@quorate/protocol/internal'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
 
 /** A time for the name of a folder, such as 20260302T143000123Z. Such names sort by time. */
 export function compactTime(timeMs: number): string {

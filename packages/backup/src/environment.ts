@@ -1,7 +1,7 @@
 /** What the code of backups needs from the process that runs it. */
-import type { Appointment } from '@quorate/consensus'
-import type { Decompressor } from '@quorate/log'
-import type { Platform } from '@quorate/protocol'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { Decompressor } from '@quorate/log/snapshot/compression'
+import type { Platform } from '@quorate/protocol/platform/platform'
 
 export interface BackupClock {
   readonly wallMs: number

@@ -1,7 +1,9 @@
 /** Writes the whole tree of a partitioned ensemble as one ordinary snapshot. */
-import { type Disk, SnapshotWriter, versionDirectory } from '@quorate/log'
-import { replyOf } from '@quorate/log/internal'
-import type { openConsistentImage } from '@quorate/partition'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { SnapshotWriter } from '@quorate/log/snapshot/snapshot-writer'
+import { replyOf } from '@quorate/log/disk/background'
+import type { openConsistentImage } from '@quorate/partition/backup/consistent-cut'
 import type { BackupEnvironment } from './environment.ts'
 
 export type MergedImage = Awaited<ReturnType<typeof openConsistentImage>>

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { MemoryDisk, rethrow, TxnLog } from '@quorate/log'
-import { archivedLogDirectory, type StoredBackup } from '@quorate/log/internal'
-import { encode, OpCode, purePlatform as platform, type SessionId, txn } from '@quorate/protocol'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
+import { archivedLogDirectory, type StoredBackup } from '@quorate/log/backup/stored-backups'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { purePlatform as platform } from '@quorate/protocol/platform/platform'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { archiveCutOf } from '../src/restore/archive-cut.ts'
 
 /** Each group's transactions have the zxids from 1, and these dates. The root group's all record that group 1 had committed zxid 1. */

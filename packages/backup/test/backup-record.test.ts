@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { MemoryDisk, rethrow, writeFileAtomically } from '@quorate/log'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { rethrow } from '@quorate/log/disk/steps'
 import { BackupRecord } from '../src/schedule/backup-record.ts'
 import { environment } from './test-environment.ts'
 

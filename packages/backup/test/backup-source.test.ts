@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import type { LogPage } from '@quorate/replica/internal'
+import type { LogPage } from '@quorate/replica/persistence/log-page'
 import { BackupSource, type SourceParts } from '../src/schedule/backup-source.ts'
 import { environment } from './test-environment.ts'
 

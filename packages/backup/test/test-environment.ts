@@ -1,5 +1,5 @@
-import type { BackupEnvironment } from '@quorate/backup'
-import { purePlatform } from '@quorate/protocol'
+import type { BackupEnvironment } from '../src/environment.ts'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 
 /** Follows the real clock and timers, which a test may mock. */
 export const environment: BackupEnvironment = {

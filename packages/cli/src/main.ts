@@ -7,7 +7,7 @@ const args = process.argv.slice(2)
 if (['server', 'shadow', 'restore', 'recover', 'convert', 'accept-loss'].includes(args[0] ?? ''))
   process.umask(process.umask(0o077) | 0o027)
 if (['--version', '-V', 'version'].includes(args[0] ?? '')) {
-  const { buildVersion } = await import('@quorate/server/internal')
+  const { buildVersion } = await import('@quorate/server/monitoring/server-version')
   process.stdout.write(`${buildVersion}\n`)
 } else {
   // Loaded only now, so that no signal arrives before it is ignored.

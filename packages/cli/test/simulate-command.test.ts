@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { argumentsOf } from '@quorate/simulator'
+import { argumentsOf } from '@quorate/simulator/run-request'
 import { simulateSyntax } from '../src/simulate/simulate-command.ts'
 import { parse } from './tool-run.ts'
 

@@ -77,17 +77,10 @@ export {
   type ZooKeeperErrorCode,
   type ZooKeeperErrorOptions,
 } from './zookeeper-error.ts'
-export {
-  type Acl,
-  type ClientInfo,
-  creatorAcl,
-  digestId,
-  openAcl,
-  Perms,
-  readAcl,
-  type SessionId,
-  type Stat,
-  type Zxid,
-} from '@quorate/protocol'
+export { type Acl, creatorAcl, openAcl, Perms, readAcl } from '@quorate/protocol/client/acl'
+export type { ClientInfo } from '@quorate/protocol/client/client-records'
+export { digestId } from '@quorate/protocol/client/digest-auth'
+export type { Stat } from '@quorate/protocol/client/stat'
+export type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 export { type ConnectString, parseConnectString } from './connection/connect-string.ts'
 export type { SessionLease } from './session/session-lease.ts'

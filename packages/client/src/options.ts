@@ -1,5 +1,5 @@
 /** The options of a client and of its calls. */
-import type { Acl } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
 import type { ChangeListener } from './watches/change.ts'
 import type { CallOptions } from './calls/call.ts'
 import type { AbortSignalLike } from './calls/calls-by-signal.ts'

@@ -1,5 +1,5 @@
 /** Hooks for tracing calls, connections and sessions. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { StateChange } from './session/session-state.ts'
 import type { ServerAddress } from './connection/server-address.ts'
 import type { ZooKeeperError } from './zookeeper-error.ts'

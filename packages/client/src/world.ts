@@ -1,5 +1,5 @@
 /** The interfaces through which the client reaches its environment. The Node.js implementations are in `node/`. */
-import type { Platform } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import type { ServerAddress } from './connection/server-address.ts'
 import type { Tracer } from './tracer.ts'
 

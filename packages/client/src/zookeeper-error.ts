@@ -1,6 +1,6 @@
 /** The client's error class and its messages. */
-import { errorName, type ErrorName } from '@quorate/protocol'
-import { recogniseCopies } from '@quorate/protocol/internal'
+import { errorName, type ErrorName } from '@quorate/protocol/client/error-code'
+import { recogniseCopies } from '@quorate/protocol/platform/coded-error'
 
 /** The error codes that the client produces itself. No server sends them. */
 export type ClientErrorName =

@@ -2,15 +2,11 @@
  * The client's public API: one object per session, or per view of a session. The calls are declared and documented here, and implemented
  * in `nodes/`, `watches/` and `changes/`. Every returned promise settles. Asynchronous methods do not throw: invalid arguments reject the promise.
  */
-import {
-  type Acl,
-  Capability,
-  type ClientInfo,
-  openAcl,
-  type SessionId,
-  type Stat,
-  type Zxid,
-} from '@quorate/protocol'
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
+import type { ClientInfo } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import type { Stat } from '@quorate/protocol/client/stat'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import * as optionsOf from './arguments/call-options.ts'
 import { clientOptions, viewOptions } from './arguments/client-options.ts'
 import type { OptionTable } from './arguments/option-check.ts'

@@ -1,19 +1,17 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import {
-  type Codec,
   createRequest,
   createTtlRequest,
-  encode,
-  EventType,
-  multiRequest,
-  multiResponse,
-  OpCode,
   pathVersionRequest,
   pathWatchRequest,
   setDataRequest,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { multiRequest, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { type Codec, encode } from '@quorate/protocol/jute/codec'
 import type { SetOptions } from '../src/index.ts'
 import { childrenBody, dataBody, pathBody, someStat, statBody } from './support/records.ts'
 import { useConnectedClient, world, zk } from './support/fake-client.ts'

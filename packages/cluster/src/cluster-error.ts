@@ -1,5 +1,5 @@
 /** The errors of the registry and of the agent. */
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 export type ClusterErrorCode =
   /** The znode that lists the members is damaged or has an unknown format. */

@@ -35,4 +35,4 @@ export function variants(shapes: Readonly<Record<string, Readonly<Record<string,
   return (value) => checks.some((check) => check(value))
 }
 
-export { parseJson } from '@quorate/protocol/internal'
+export { parseJson } from '@quorate/protocol/platform/json'

@@ -1,6 +1,6 @@
 /** The resolved and validated configuration of one server. Code that uses it does not need to parse any settings. */
-import type { LoadPolicy } from '@quorate/cluster'
-import type { SessionAttempt } from '@quorate/replica'
+import type { LoadPolicy } from '@quorate/cluster/load/observer-demand'
+import type { SessionAttempt } from '@quorate/replica/replica-options'
 import { type AdminConfig, adminOf, shareQuorumStores } from './admin/admin-config.ts'
 import { type MetricsPortConfig, metricsPortOf } from './admin/metrics-config.ts'
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { defaultPolicy } from '@quorate/cluster'
+import { defaultPolicy } from '@quorate/cluster/autopilot/policy'
 import { resolveLines, warningsOf } from './config-fixture.ts'
 
 const servers = [1, 2, 3].map((id) => `server.${id}=s${id}:2888:3888\n`).join('')

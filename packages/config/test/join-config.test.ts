@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { resolveConfig, type ServerConfig } from '../src/index.ts'
+import { resolveConfig, type ServerConfig } from '../src/server-config.ts'
 
 function configOf(keys: Readonly<Record<string, string>>): ServerConfig {
   const all = { 'quorate.join': 'a:1', 'quorate.joinSecretFile': 'secret', ...keys }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import { ConfigError } from '../src/problems/config-problem.ts'
 import { replicaOptionsOf } from '../../server/src/lifecycle/server-options.ts'
 import { resolveLines, warningsOf } from './config-fixture.ts'

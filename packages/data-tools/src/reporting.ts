@@ -34,7 +34,7 @@ export interface Reporter extends Messages {
 }
 
 /** A failure that a command reports with its message and a stable code, without a stack trace. */
-export { CodedError } from '@quorate/protocol/internal'
+export { CodedError } from '@quorate/protocol/platform/coded-error'
 
 /** An error's message without its final full stop, for use within a sentence. */
 export function reasonOf(error: unknown): string {
@@ -42,4 +42,4 @@ export function reasonOf(error: unknown): string {
   return (message || (code ?? 'unknown error')).trim().replace(/\.$/, '')
 }
 
-export { counted, formatTime } from '@quorate/protocol/internal'
+export { counted, formatTime } from '@quorate/protocol/platform/message-parts'

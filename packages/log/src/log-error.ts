@@ -1,5 +1,5 @@
 /** The ways in which the files on disk, or the disk itself, can be faulty. Callers match {@link LogError.code}. */
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 export type LogErrorCode =
   /** A log file lacks the magic "ZKLG". Move it away if it is not a log, or proceed as for `LOG_HOLE`. */
   | 'LOG_BAD_HEADER'

@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { MemoryDisk, rethrow, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
+import { MemoryDisk } from '../src/disk/memory-disk.ts'
+import { rethrow } from '../src/disk/steps.ts'
+import { settleTail } from '../src/txn-log/torn-tail.ts'
+import { TxnLogReader } from '../src/txn-log/txn-log-reader.ts'
+import { TxnLog } from '../src/txn-log/txn-log-writer.ts'
 import { createTxn, directory, randomOf } from './log-builder.ts'
 
 const action = fc.oneof(

@@ -1,9 +1,14 @@
 /** Assertions fire, and are never mistaken for a failed disk or a damaged file. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryDisk, recover, rethrow, SnapshotWriter, TxnLog, writeSnapshot } from '@quorate/log'
-import { InvariantError, purePlatform } from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+import { MemoryDisk } from '../src/disk/memory-disk.ts'
+import { rethrow } from '../src/disk/steps.ts'
+import { recover } from '../src/recovery/recovery.ts'
+import { SnapshotWriter, writeSnapshot } from '../src/snapshot/snapshot-writer.ts'
+import { TxnLog } from '../src/txn-log/txn-log-writer.ts'
+import { InvariantError } from '@quorate/protocol/platform/invariant'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { Tree } from '@quorate/tree/tree'
 import { createTxn, directory } from './log-builder.ts'
 
 const violation = new InvariantError('injected')

@@ -1,7 +1,14 @@
 /** Transactions and log files for the tests. */
 import { readFileSync } from 'node:fs'
-import { encode, OpCode, openAcl, type SessionId, txn, type Zxid } from '@quorate/protocol'
-import { type MemoryDisk, rethrow, TxnLog, type TxnLogOptions, TxnLogReader } from '@quorate/log'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import type { MemoryDisk } from '../src/disk/memory-disk.ts'
+import { rethrow } from '../src/disk/steps.ts'
+import { TxnLogReader } from '../src/txn-log/txn-log-reader.ts'
+import { TxnLog, type TxnLogOptions } from '../src/txn-log/txn-log-writer.ts'
 
 export const directory = '/log/version-2'
 

@@ -1,6 +1,10 @@
 /** Trees that hold the outcomes of a session's writes. */
-import { encode, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { Tree } from '@quorate/tree/tree'
 import { entriesOf } from '../../tree/test/outcomes/outcome-entries.ts'
 
 export const session = 0x1234_5678_9abc_def0n as SessionId

@@ -1,6 +1,8 @@
 /** A stand-in for the tree: keeps what a snapshot held in its order, and writes it out again. */
-import { acl as aclCodec, type Acl, type JuteWriter, type SessionId } from '@quorate/protocol'
-import type { DigestHalves, SnapshotImage, TreeLoader } from '@quorate/tree'
+import { type Acl, acl as aclCodec } from '@quorate/protocol/client/acl'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { DigestHalves, SnapshotImage, TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 
 export interface RecordedNode {
   readonly path: string

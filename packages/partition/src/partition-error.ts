@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 /** A failure of partitioning, with a stable code. */
 export class PartitionError extends CodedError<`PARTITION_${string}`> {

@@ -1,7 +1,7 @@
 /** The environment of server 1, on a clock that only the test advances. */
-import type { Appointment, Clock } from '@quorate/consensus'
-import { type Platform, purePlatform } from '@quorate/protocol'
-import type { ReplicaReport } from '@quorate/replica'
+import type { Appointment, Clock } from '@quorate/consensus/engine/peer-link'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import type { ReplicaReport } from '@quorate/replica/driver-port'
 import type { Environment } from '../src/ports/environment.ts'
 
 export class VirtualEnvironment implements Environment, Clock {

@@ -1,14 +1,10 @@
 /** Random values of every record, for round trips. */
-import {
-  type Acl,
-  type MultiOp,
-  type MultiResult,
-  OpCode,
-  type SessionId,
-  type Stat,
-  type Txn,
-  type TxnBody,
-} from '@quorate/protocol'
+import type { Acl } from '../src/client/acl.ts'
+import type { MultiOp, MultiResult } from '../src/client/multi-records.ts'
+import { OpCode } from '../src/client/op-code.ts'
+import type { Stat } from '../src/client/stat.ts'
+import type { Txn, TxnBody } from '../src/txn/txn-records.ts'
+import type { SessionId } from '../src/txn/zxid.ts'
 import * as fc from 'fast-check'
 
 /** Objects like those that codecs make, with a prototype. */

@@ -3,28 +3,27 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import {
-  type Codec,
-  connectRequest,
-  connectResponse,
-  createRequest,
   create2Response,
-  decode,
-  encode,
+  createRequest,
   getChildrenResponse,
   getDataResponse,
-  JuteReader,
-  multiRequest,
-  multiResponse,
-  OpCode,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   reconfigRequest,
-  replyHeader,
-  requestHeader,
   setDataRequest,
   statResponse,
-} from '@quorate/protocol'
+} from '../src/client/client-records.ts'
+import {
+  connectRequest,
+  connectResponse,
+  replyHeader,
+  requestHeader,
+} from '../src/client/connect-records.ts'
+import { multiRequest, multiResponse } from '../src/client/multi-records.ts'
+import { OpCode } from '../src/client/op-code.ts'
+import { type Codec, decode, encode } from '../src/jute/codec.ts'
+import { JuteReader } from '../src/jute/jute-reader.ts'
 import { fromHex, toHex } from './hex.ts'
 
 interface Stream {

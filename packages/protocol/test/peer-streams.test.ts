@@ -2,37 +2,31 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { decode, encode } from '../src/jute/codec.ts'
+import { JuteWriter } from '../src/jute/jute-writer.ts'
+import { ElectionFrameSplitter, writeElectionFrame } from '../src/peer/election-frame-splitter.ts'
+import { ElectionHelloReader, encodeElectionHello } from '../src/peer/election-hello.ts'
+import { isElectionRefusal } from '../src/peer/election-refusal.ts'
 import {
   decodeAckEpoch,
   decodeDesignatedLeader,
   decodeLeaderInfo,
   decodeLearnerInfo,
-  decodeNotification,
   decodeRequestData,
   designatedLeaderLength,
-  ElectionFrameSplitter,
-  ElectionHelloReader,
-  encode,
   encodeAckEpoch,
   encodeDesignatedLeader,
-  encodeElectionHello,
   encodeLeaderInfo,
   encodeLearnerInfo,
-  encodeNotification,
-  decode,
-  isElectionRefusal,
-  JuteWriter,
-  PacketType,
-  quorumPacket,
-  QuorumPacketSplitter,
   readTouches,
   revalidationReply,
   revalidationRequest,
-  writeElectionFrame,
-  writeQuorumPacket,
   writeRequestPacket,
   writeTouch,
-} from '@quorate/protocol'
+} from '../src/peer/learner-records.ts'
+import { decodeNotification, encodeNotification } from '../src/peer/notification.ts'
+import { QuorumPacketSplitter } from '../src/peer/quorum-packet-splitter.ts'
+import { PacketType, quorumPacket, writeQuorumPacket } from '../src/peer/quorum-packet.ts'
 import { fromHex, toHex } from './hex.ts'
 
 interface Stream {

@@ -1,19 +1,13 @@
 /** Every record comes back as it was, and no bytes make its codec throw anything but a JuteError. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { aclList } from '../src/client/acl.ts'
 import {
-  aclList,
   addWatchRequest,
   authPacket,
-  Capability,
-  type Codec,
-  connectRequest,
-  connectResponse,
-  createRequest,
   create2Response,
+  createRequest,
   createTtlRequest,
-  decode,
-  encode,
   errorResponse,
   getAclResponse,
   getAllChildrenNumberResponse,
@@ -22,36 +16,40 @@ import {
   getDataResponse,
   getEphemeralsRequest,
   getEphemeralsResponse,
-  JuteError,
-  multiRequest,
-  multiResponse,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   reconfigRequest,
-  replyHeader,
-  requestHeader,
   saslToken,
-  type SessionId,
-  SessionRefusal,
   setAclRequest,
   setDataRequest,
   setWatches2Request,
   setWatchesRequest,
-  stat,
-  statLength,
-  statPersisted,
-  statPersistedLength,
   statResponse,
+  watcherEvent,
+  watchTypeRequest,
+  whoAmIResponse,
+} from '../src/client/client-records.ts'
+import {
+  Capability,
+  connectRequest,
+  connectResponse,
+  replyHeader,
+  requestHeader,
+  SessionRefusal,
+} from '../src/client/connect-records.ts'
+import { multiRequest, multiResponse } from '../src/client/multi-records.ts'
+import { stat, statLength, statPersisted, statPersistedLength } from '../src/client/stat.ts'
+import { type Codec, decode, encode } from '../src/jute/codec.ts'
+import { JuteError } from '../src/jute/jute-error.ts'
+import {
   txn,
   txnDigest,
   txnDigestLength,
   txnHeader,
   txnHeaderLength,
-  watcherEvent,
-  watchTypeRequest,
-  whoAmIResponse,
-} from '@quorate/protocol'
+} from '../src/txn/txn-records.ts'
+import type { SessionId } from '../src/txn/zxid.ts'
 import * as fc from 'fast-check'
 import * as any from './arbitraries.ts'
 

@@ -4,41 +4,38 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openAcl } from '../src/client/acl.ts'
 import {
-  adler32,
   addWatchRequest,
   authPacket,
-  type Codec,
-  connectRequest,
-  connectResponse,
-  crc32,
-  createRequest,
   create2Response,
-  encode,
+  createRequest,
   errorResponse,
   getChildren2Response,
   getDataResponse,
-  JuteReader,
-  JuteWriter,
-  type MultiResult,
-  multiRequest,
-  multiResponse,
-  OpCode,
-  openAcl,
   pathRecord,
   pathWatchRequest,
-  replyHeader,
-  requestHeader,
   setAclRequest,
   setDataRequest,
   statResponse,
-  txn,
-  utf8Decode,
-  utf8Encode,
   watcherEvent,
   watchTypeRequest,
   whoAmIResponse,
-} from '@quorate/protocol'
+} from '../src/client/client-records.ts'
+import {
+  connectRequest,
+  connectResponse,
+  replyHeader,
+  requestHeader,
+} from '../src/client/connect-records.ts'
+import { multiRequest, multiResponse, type MultiResult } from '../src/client/multi-records.ts'
+import { OpCode } from '../src/client/op-code.ts'
+import { type Codec, encode } from '../src/jute/codec.ts'
+import { JuteReader } from '../src/jute/jute-reader.ts'
+import { JuteWriter } from '../src/jute/jute-writer.ts'
+import { adler32, crc32 } from '../src/platform/checksums.ts'
+import { utf8Decode, utf8Encode } from '../src/platform/utf8.ts'
+import { txn } from '../src/txn/txn-records.ts'
 import { fromHex, toHex } from './hex.ts'
 
 const nothing: Codec<object> = { encode() {}, decode: () => ({}) }

@@ -8,9 +8,8 @@ import {
   accessPath,
   type AccessRules,
   formatAccess,
-  formatLimits,
-  limitsPath,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/access/access-rules'
+import { formatLimits, limitsPath } from '@quorate/replica/admission/limits'
 import { until } from '../../../harness/wait.ts'
 import { grant, password, user } from '../../replica/test/access/rules-fixture.ts'
 import { budgetBytes, FakeGauge } from '../../server/test/memory/fake-gauge.ts'

@@ -5,8 +5,8 @@ import { describe, it, type TestContext } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper as NodeZooKeeper } from '@quorate/client'
 import { Perms, type World, ZooKeeper, type ZooKeeperError } from '@quorate/client/core'
-import { callerOf } from '@quorate/client/internal-core'
-import { formatLimits, limitsPath } from '@quorate/replica/internal'
+import { callerOf } from '@quorate/client/calls/caller'
+import { formatLimits, limitsPath } from '@quorate/replica/admission/limits'
 import { startInMemoryServer, startServer } from '@quorate/testkit'
 import {
   cache,

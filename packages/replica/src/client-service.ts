@@ -5,18 +5,18 @@
  * 1. The clock is advanced before every event, so it is constant during an event.
  * 2. Replies are batched, and flushed once per chunk of input, per delivery and per event-loop iteration.
  */
-import type { LogCode, Proposal } from '@quorate/consensus'
-import { takeoverFenceCxid } from '@quorate/consensus/internal'
-import {
-  assertInvariant,
-  OpCode,
-  Perms,
-  type Platform,
-  type SessionId,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
-import { type Identity, isAllowed, type Tree } from '@quorate/tree'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { takeoverFenceCxid } from '@quorate/consensus/parts/log/takeover-fence'
+import { Perms } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import type { Identity } from '@quorate/tree/acl/identity'
+import type { Tree } from '@quorate/tree/tree'
 import { LoginDelays } from './access/login-delays.ts'
 import { Logins } from './access/logins.ts'
 import { dropReport } from './front/front-connection.ts'

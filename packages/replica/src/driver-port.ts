@@ -1,5 +1,5 @@
 /** What a replica exchanges with the driver that hosts it: client connections and log events. */
-import type { EngineReport } from '@quorate/consensus'
+import type { EngineReport } from '@quorate/consensus/engine/engine-ports'
 import type { LanePort } from './group/lane-port.ts'
 
 /** The driver's end of one client connection. */

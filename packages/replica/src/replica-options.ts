@@ -1,11 +1,8 @@
 /** The settings of a replica. The driver derives them from its configuration. */
-import {
-  juteMaxBufferDefault,
-  type Platform,
-  purePlatform,
-  type SaslServer,
-} from '@quorate/protocol'
-import type { PreparerOptions } from '@quorate/tree'
+import { juteMaxBufferDefault } from '@quorate/protocol/jute/jute-reader'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import type { SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
+import type { PreparerOptions } from '@quorate/tree/prepare/request-context'
 import type { ForgetHandler } from './access/forgotten-paths.ts'
 import type { AuditSink } from './audit/audit-event.ts'
 import type { CursorSigner } from './change-streams/serving/cursor-signer.ts'

@@ -4,12 +4,12 @@ import { test } from 'node:test'
 import {
   createRequest,
   createTtlRequest,
-  ErrorCode,
-  JuteWriter,
-  OpCode,
   pathRecord,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
   create,
   createDefaults,

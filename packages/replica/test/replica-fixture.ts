@@ -1,49 +1,41 @@
 /** A standalone replica whose disk completes immediately, and clients that record the frames they receive. */
 import assert from 'node:assert/strict'
-import type { Appointment } from '@quorate/consensus'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   authPacket,
-  buffer,
-  type Codec,
-  concatBytes,
+  createRequest,
+  type CreateRequest,
+  pathRecord,
+  pathVersionRequest,
+  pathWatchRequest,
+  setAclRequest,
+  setDataRequest,
+  watcherEvent,
+} from '@quorate/protocol/client/client-records'
+import {
   connectRequest,
   type ConnectRequest,
   connectResponse,
   type ConnectResponse,
-  createRequest,
-  type CreateRequest,
-  decode,
-  encode,
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  openAcl,
-  outcomesRequest,
-  pathRecord,
-  pathVersionRequest,
-  pathWatchRequest,
   replyHeader,
   type ReplyHeader,
-  type SessionId,
-  sessionPassword,
-  setAclRequest,
-  setDataRequest,
-  utf8Encode,
-  watcherEvent,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
-import type { SnapshotImage, Tree } from '@quorate/tree'
-import {
-  type ClientConnection,
-  type ClientLink,
-  replicaDefaults,
-  type ReplicaOptions,
-  type ReplicaReport,
-  type ServerDriver,
-  ServerReplica,
-} from '@quorate/replica'
+} from '@quorate/protocol/client/connect-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { outcomesRequest } from '@quorate/protocol/client/outcome-records'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
+import { buffer, type Codec, decode, encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { type SessionId, sessionPassword, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
+import type { ServerDriver } from '../src/composition/server-driver.ts'
+import { ServerReplica } from '../src/composition/server-replica.ts'
+import type { ClientConnection } from '../src/connection/client-connection.ts'
+import type { ClientLink, ReplicaReport } from '../src/driver-port.ts'
+import { replicaDefaults, type ReplicaOptions } from '../src/replica-options.ts'
 import { lend } from '../../simulator/src/network/lend.ts'
 import { freshTree } from '../../tree/test/tree-fixture.ts'
 import { DriverHistory } from '../src/compat/driver-history.ts'

@@ -4,18 +4,18 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
   createRequest,
-  decode,
-  ErrorCode,
-  OpCode,
-  openAcl,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   setDataRequest,
-  stat,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { stat } from '@quorate/protocol/client/stat'
+import { decode } from '@quorate/protocol/jute/codec'
 import * as fc from 'fast-check'
 import {
   type NaiveContext,

@@ -1,25 +1,22 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
   addWatchRequest,
-  createRequest,
   create2Response,
-  decode,
-  encode,
-  ErrorCode,
+  createRequest,
   getDataResponse,
-  multiRequest,
-  multiResponse,
-  openAcl,
-  OpCode,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
-  stat,
-  utf8Decode,
-  utf8Encode,
   watcherEvent,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { stat } from '@quorate/protocol/client/stat'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { closeSession, create, exists, sendSetData, TestReplica } from './replica-fixture.ts'
 
 test('a created node can be read back, with the stat of its transaction', () => {

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { open, rm, statfs } from 'node:fs/promises'
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
-import type { Disk } from '@quorate/log'
+import type { Disk } from '@quorate/log/disk/disk'
 import { lockDirectories, type Releasable } from './storage/data-lock.ts'
 import {
   type ConfigurationDisk,
@@ -15,7 +15,7 @@ import {
 import { blockBytesOf } from './disk/disk-full.ts'
 import { inPoolShare } from './disk/pool-shares.ts'
 import { NodeDisk, type NodeDiskOptions } from './disk/node-disk.ts'
-import type { ServerConfig } from '@quorate/config'
+import type { ServerConfig } from '@quorate/config/server-config'
 import type { LogLine } from './logging/server-log.ts'
 import type { SecretDisk } from './secrets/secret-file.ts'
 import type { DirectoryTree } from './storage/group-directories.ts'

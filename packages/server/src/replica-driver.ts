@@ -7,19 +7,19 @@
  * 4. The replica sees one time per event.
  * 5. While work makes progress but delays the timers, `keepAlive` replaces their heartbeats. It is the only call that overlaps others.
  */
-import type { Appointment, LogCode } from '@quorate/consensus'
-import {
-  type ClientConnection,
-  type HistoryObserver,
-  type ReplicaReport,
-  type ServerDriver,
-  ServerReplica,
-  type ServerReplicaParts,
-  type TermObserver,
-} from '@quorate/replica'
-import type { SessionId } from '@quorate/protocol'
-import type { Complete } from '@quorate/protocol/internal'
-import type { SnapshotImage } from '@quorate/tree'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type {
+  HistoryObserver,
+  ServerDriver,
+  TermObserver,
+} from '@quorate/replica/composition/server-driver'
+import { ServerReplica, type ServerReplicaParts } from '@quorate/replica/composition/server-replica'
+import type { ClientConnection } from '@quorate/replica/connection/client-connection'
+import type { ReplicaReport } from '@quorate/replica/driver-port'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Complete } from '@quorate/protocol/complete'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { onProgress, progressed, progressIntervalMs } from './event-loop/progress.ts'
 import { alignedDelayMs, monotonicMs, Timers } from './event-loop/timers.ts'
 import { atTurnEnd } from './event-loop/turn-end.ts'

@@ -1,7 +1,8 @@
 /** What a running server offers to the admin server: the core's parts and the features' views, under their released names. */
-import type { ScheduledBackups } from '@quorate/backup'
-import type { Agent, LoadAgent } from '@quorate/cluster'
-import type { AdmissionView } from '@quorate/replica/internal'
+import type { ScheduledBackups } from '@quorate/backup/schedule/scheduled-backups'
+import type { Agent } from '@quorate/cluster/agent/agent'
+import type { LoadAgent } from '@quorate/cluster/load/load-agent'
+import type { AdmissionView } from '@quorate/replica/admission/traffic-report'
 import type { AuditLog } from './audit/audit-log.ts'
 import type { ServerCore } from './core/server-core.ts'
 import type { LoadSamples } from './features/diagnosis/load-samples.ts'

@@ -2,7 +2,7 @@
  * One running server, standalone or an ensemble member. It takes the lock, has the core and the features built, starts them in order, and
  * stops them in reverse.
  */
-import type { Membership } from '@quorate/consensus'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { ServerCore } from './core/server-core.ts'
 import { Ticker } from './event-loop/timers.ts'
 import { assemble } from './features/index.ts'

@@ -1,22 +1,20 @@
 /** The replica of `quorate shadow`: a server's log, snapshots and tree behind one outgoing connection. It listens on no port. */
 import { randomInt } from 'node:crypto'
-import type { ProofGate } from '@quorate/cluster/internal'
-import type { EnsembleConfig, ServerConfig } from '@quorate/config'
-import {
-  type Dialling,
-  type DialListener,
-  engineDefaults,
-  type Member,
-  type Membership,
-  membershipOf,
-} from '@quorate/consensus'
-import { ZabShadow } from '@quorate/consensus/internal'
-import { StepQueue } from '@quorate/log'
-import { makeZxid, type Zxid } from '@quorate/protocol'
-import type { EnsembleParts, HistoryObserver } from '@quorate/replica'
-import { LargeNodes } from '@quorate/replica/internal'
-import type { PeerAuthentication } from '@quorate/security/internal'
-import type { Tree } from '@quorate/tree'
+import type { ProofGate } from '@quorate/cluster/peer-proof/proof-gate'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { engineDefaults } from '@quorate/consensus/engine/engine-options'
+import type { Dialling, DialListener } from '@quorate/consensus/engine/peer-link'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { type Membership, membershipOf } from '@quorate/consensus/quorum/membership'
+import { ZabShadow } from '@quorate/consensus/zab/zab-shadow'
+import { StepQueue } from '@quorate/log/disk/steps'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { HistoryObserver } from '@quorate/replica/composition/server-driver'
+import type { EnsembleParts } from '@quorate/replica/member/ensemble-deployment'
+import { LargeNodes } from '@quorate/replica/monitoring/large-nodes'
+import type { PeerAuthentication } from '@quorate/security/peer-sasl/peer-authentication'
+import type { Tree } from '@quorate/tree/tree'
 import { monotonicMs, Ticker } from './event-loop/timers.ts'
 import type { shadowGates } from './join/proof-credentials.ts'
 import { replicaOptionsOf, tickerIntervalMs, type TreeNotices } from './lifecycle/server-options.ts'

@@ -4,12 +4,12 @@ import { test } from 'node:test'
 import { creatorAcl, Perms, ZooKeeper } from '@quorate/client'
 import {
   authPacket,
-  ErrorCode,
-  OpCode,
   pathWatchRequest,
   setAclRequest,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { RawSession } from '../../../harness/raw-session.ts'
 import { multiReadRecord } from '../../replica/test/keeper/keeper-fixture.ts'
 import { startStandalone, untilClosed } from './server-fixture.ts'

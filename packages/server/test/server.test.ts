@@ -12,10 +12,14 @@ import {
 import { join } from 'node:path'
 import { describe, it, type TestContext } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { fourLetterWords } from '@quorate/config/internal'
-import { formatHardState, hardStateFileName, memberHardState } from '@quorate/consensus'
-import { MemoryDisk } from '@quorate/log'
-import { OpCode, Xid } from '@quorate/protocol'
+import { fourLetterWords } from '@quorate/config/admin/words'
+import {
+  formatHardState,
+  hardStateFileName,
+  memberHardState,
+} from '@quorate/consensus/engine/hard-state'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
 import { type Machine, thisMachine } from '../src/machine.ts'
 import { blockFor, startStandalone, temporaryDirectory, untilClosed } from './server-fixture.ts'
 import { RawSession } from '../../../harness/raw-session.ts'

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { test } from 'node:test'
-import { PacketType } from '@quorate/protocol'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { scratchDirectory } from '../../../harness/scratch.ts'
 import { until } from '../../../harness/wait.ts'
-import { resolveConfig } from '../src/index.ts'
+import { resolveConfig } from '@quorate/config/server-config'
 import { ShadowReplica } from '../src/shadow-replica.ts'
 
 /** Type, epoch, counter, length of the data, protocol version, and no identities. */

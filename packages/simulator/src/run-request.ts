@@ -1,5 +1,5 @@
 /** A run as requested on the command line. It is plain data, so it can be passed to a child process. */
-import type { ConsensusName } from '@quorate/consensus'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { autopilotRunDefaults } from './autopilot/autopilot-settings.ts'
 import { runDrill } from './drills/drill-run.ts'
 import { type Drill, drills } from './drills/drills.ts'

@@ -1,5 +1,5 @@
 /** Aggregates the results of many runs. */
-import type { ConsensusName } from '@quorate/consensus'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { describeCoverage } from './probes/probe-coverage.ts'
 import type { SimulationResult } from './simulation.ts'
 

@@ -5,7 +5,8 @@
  *
  * The run stops at the first violation that a checker reports.
  */
-import { type ConsensusName, parseMembership } from '@quorate/consensus'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { AutopilotEnsemble } from './autopilot/autopilot-ensemble.ts'
 import { AutopilotFleet } from './autopilot/autopilot-fleet.ts'
 import { changeOverlaps } from './checkers/access/change-overlaps.ts'

@@ -1,7 +1,10 @@
 /** A few seeds with autopilot for each engine. `quorate simulate --autopilot` runs more. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { argumentsOf, consensusNames, reportRun, runRequest, RunSummary } from '@quorate/simulator'
+import { reportRun } from '../src/report.ts'
+import { argumentsOf, runRequest } from '../src/run-request.ts'
+import { RunSummary } from '../src/run-summary.ts'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 
 for (const consensus of consensusNames) {
   test(`${consensus}: autopilot reaches its target after joins, leaves and faults`, async () => {

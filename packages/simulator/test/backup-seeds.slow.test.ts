@@ -1,7 +1,8 @@
 /** Seeds with backups pass in every engine, reach each of their faults, and are deterministic. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames, type RunRequest } from '@quorate/simulator'
+import type { RunRequest } from '../src/run-request.ts'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { useSeedProcess } from './partitions/passes.ts'
 
 const passes = useSeedProcess()

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
-import { runRequest, type RunRequest, simulate, type SimulationResult } from '@quorate/simulator'
+import { runRequest, type RunRequest } from '../src/run-request.ts'
+import { simulate, type SimulationResult } from '../src/simulation.ts'
 
 const small = { durationMs: 2_000, livenessBoundMs: 1_000, createCheckers: () => [] }
 

@@ -1,7 +1,9 @@
 /** Fixed seeds reach what only a share of the seeds draws: a separate dataLogDir, an administrator's choice of leader, and forgets. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { reportRun, type RunRequest, simulateAsync } from '@quorate/simulator'
+import { reportRun } from '../src/report.ts'
+import type { RunRequest } from '../src/run-request.ts'
+import { simulateAsync } from '../src/simulation.ts'
 import { useSeedProcess } from './partitions/passes.ts'
 
 const passes = useSeedProcess()

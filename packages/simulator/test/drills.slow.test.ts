@@ -1,7 +1,7 @@
 /** `quorate simulate --faults drill.outage` runs more seeds. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { drills } from '../src/drills/drills.ts'
 import { useSeedProcess } from './partitions/passes.ts'
 

@@ -1,7 +1,9 @@
 /** A few fixed seeds for Raft and Paxos. Zab's are in seeds.slow.test.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { faultsByName, reportRun, simulate, simulateAsync } from '@quorate/simulator'
+import { reportRun } from '../src/report.ts'
+import { faultsByName } from '../src/run-request.ts'
+import { simulate, simulateAsync } from '../src/simulation.ts'
 
 const three = { voterCount: 3, observerCount: 0, spareCount: 0 }
 const light = { clientCount: 4, loadPerSecond: 50, durationMs: 10_000, livenessBoundMs: 5_000 }

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type CreateOptions, ZooKeeper } from '@quorate/client/core'
-import { parseMembership } from '@quorate/consensus'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { createClientWorld } from '../src/client/client-world.ts'
 import { Network } from '../src/network/network.ts'
 import { PromiseTurns, runContinuations } from '../src/promise-turns.ts'

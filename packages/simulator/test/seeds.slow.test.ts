@@ -1,15 +1,15 @@
 /** The runs that stand in for all runs: fixed seeds, everything at once. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { faultKinds } from '../src/faults/fault-counts.ts'
+import { reportRun } from '../src/report.ts'
+import { faultsByName } from '../src/run-request.ts'
 import {
-  faultKinds,
-  faultsByName,
-  reportRun,
   simulateAsync,
   simulationDefaults,
   type SimulationOptions,
   type SimulationResult,
-} from '@quorate/simulator'
+} from '../src/simulation.ts'
 
 const results: SimulationResult[] = []
 

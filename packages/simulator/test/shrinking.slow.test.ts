@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type RunRequest,
-  shrink,
-  simulationDefaults,
-  type SimulationResult,
-} from '@quorate/simulator'
+import type { RunRequest } from '../src/run-request.ts'
+import { shrink } from '../src/shrinking.ts'
+import { simulationDefaults, type SimulationResult } from '../src/simulation.ts'
 
 /** A run in which `checker` has found something; undefined: nobody has. */
 function resultOf(seed: number, checker: string | undefined): SimulationResult {

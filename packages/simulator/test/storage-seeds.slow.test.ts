@@ -1,7 +1,9 @@
 /** A short run with stores for each engine. `quorate simulate --storage` runs more. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { argumentsOf, consensusNames, reportRun, runRequest } from '@quorate/simulator'
+import { reportRun } from '../src/report.ts'
+import { argumentsOf, runRequest } from '../src/run-request.ts'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 
 const light = { seed: 1, durationMs: 6_000, clientCount: 4, loadPerSecond: 20 }
 

@@ -1,5 +1,5 @@
 /** The real event loop, which a test runner's fake timers must not stall. */
-import { isRealTimeMocked, realTime } from '@quorate/client/internal-time'
+import { isRealTimeMocked, realTime } from '@quorate/client/node/real-time'
 
 /** Defers a callback to the end of the real event-loop iteration. */
 export function afterRealTurn(run: () => void): void {

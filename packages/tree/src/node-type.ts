@@ -1,5 +1,5 @@
 /** The type of a node, as the protocol names it. */
-import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol'
+import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol/client/node-type'
 import { ttlOf } from './store/node-owner.ts'
 import type { Tree } from './tree.ts'
 

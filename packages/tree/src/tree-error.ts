@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 export type TreeErrorCode =
   /** A node is duplicated, or lacks its parent or ACL. Restore another snapshot. */

@@ -8,20 +8,14 @@
  * 4. A watch fires once the change is visible to reads, and before the reply to the change is built.
  * 5. A transaction's result is available right after it is applied, and for a while afterwards in the {@link OutcomeTable}.
  */
-import {
-  type Acl,
-  JuteReader,
-  type JuteWriter,
-  openAcl,
-  OpCode,
-  type Platform,
-  readAcl,
-  readInt32,
-  type SessionId,
-  spanEquals,
-  txnDigestLength,
-  type Zxid,
-} from '@quorate/protocol'
+import { type Acl, openAcl, readAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, spanEquals } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { txnDigestLength } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { openAclId } from './acl/acl-table.ts'
 import { DeprecatedTreeMembers } from './compat/tree-members.ts'
 import type { OwnerKind } from './store/node-owner.ts'

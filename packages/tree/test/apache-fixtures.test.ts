@@ -2,8 +2,12 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { encode, JuteReader, JuteWriter, makeZxid, txn } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '../src/tree.ts'
 import { logRecords, type ParsedImage, parseImage } from './image-parser.ts'
 import {
   assertSameTree,

@@ -1,6 +1,9 @@
 /** Reads the middle of a snapshot, from the sessions to the closing "/", into a tree's loader. */
-import { type Acl, acl, JuteReader, statPersistedLength, vector } from '@quorate/protocol'
-import type { TreeLoader } from '@quorate/tree'
+import { acl, type Acl } from '@quorate/protocol/client/acl'
+import { statPersistedLength } from '@quorate/protocol/client/stat'
+import { vector } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { TreeLoader } from '../src/snapshot/snapshot-image.ts'
 
 /** What an image holds, as data. */
 export interface ParsedImage {

@@ -1,7 +1,9 @@
 /** Internal misuse that would corrupt the tree or a snapshot fails an assertion. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteWriter, purePlatform, utf8Encode } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { PendingChanges } from '../src/prepare/pending-changes.ts'
 import { ByteSlab } from '../src/store/byte-slab.ts'
 import { absent, rootNode } from '../src/store/node-store.ts'

@@ -3,7 +3,10 @@
  * not from the code beside it. Tests compare the real one with it.
  */
 import zlib from 'node:zlib'
-import { type Acl, ErrorCode, OpCode, Perms, utf8Encode } from '@quorate/protocol'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Identity } from '../src/acl/identity.ts'
 
 export interface NaiveNode {

@@ -3,8 +3,9 @@
  * so the same assertions cover both storage modes. `stored/tree-suite.test.ts` runs them that way.
  */
 import assert from 'node:assert/strict'
-import { purePlatform } from '@quorate/protocol'
-import { MemoryStoreDirectory, Tree, type TreeOptions } from '@quorate/tree'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { MemoryStoreDirectory } from '../src/stored/ports/memory-store-directory.ts'
+import { Tree, type TreeOptions } from '../src/tree.ts'
 
 const storage = process.env['TREE_STORAGE'] ?? 'memory'
 assert.match(storage, /^(memory|stored)$/, 'TREE_STORAGE')

@@ -1,28 +1,24 @@
 /** A tree with its preparer, asked with records instead of bytes, and ways to look at all of it. */
 import assert from 'node:assert/strict'
+import type { Acl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
-  type Codec,
   createRequest,
   createTtlRequest,
-  juteMaxBufferDefault,
-  JuteReader,
-  JuteWriter,
-  multiRequest,
-  type MultiOp,
-  OpCode,
   pathVersionRequest,
   setAclRequest,
   setDataRequest,
-  sessionIdHigh,
-  sessionIdLow,
-  type SessionId,
-  txn,
-  type Txn,
-  utf8Decode,
-  utf8Encode,
-} from '@quorate/protocol'
-import type { CleanableKind, DigestHalves, Tree } from '@quorate/tree'
+} from '@quorate/protocol/client/client-records'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Codec } from '@quorate/protocol/jute/codec'
+import { juteMaxBufferDefault, JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txn, type Txn } from '@quorate/protocol/txn/txn-records'
+import { type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol/txn/zxid'
+import type { DigestHalves } from '../src/snapshot/snapshot-image.ts'
+import type { CleanableKind } from '../src/store/owner-index.ts'
+import type { Tree } from '../src/tree.ts'
 import type { Preparer } from '../src/prepare/preparer.ts'
 import type { PreparerOptions, RequestContext } from '../src/prepare/request-context.ts'
 import type { NaiveContext, NaiveOp } from './naive-tree.ts'

@@ -1,5 +1,6 @@
 /** Random requests of several sessions and people on few paths, for runs against a model. */
-import { type Acl, OpCode, Perms } from '@quorate/protocol'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import * as fc from 'fast-check'
 import type { Identity } from '../src/acl/identity.ts'
 import type { NaiveOp } from './naive-tree.ts'

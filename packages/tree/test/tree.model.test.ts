@@ -1,8 +1,11 @@
 /** The real tree, by way of prepared and applied transactions, does what the naive one does. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, OpCode, type TxnBody, utf8Encode } from '@quorate/protocol'
-import { type Tree } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { Tree } from '../src/tree.ts'
 import * as fc from 'fast-check'
 import {
   isSessionOwner,

@@ -1,7 +1,8 @@
 /** Turns a request into credentials, after the checks that apply to all of them. */
 import type { IncomingMessage } from 'node:http'
-import { digestId, type Platform } from '@quorate/protocol'
-import { replicaOptionsOf } from '@quorate/server'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { replicaOptionsOf } from '@quorate/server/lifecycle/server-options'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { certificateNameOf } from '../listener/https.ts'

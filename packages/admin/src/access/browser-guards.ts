@@ -5,7 +5,8 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
-import type { AdminConfig, ServerConfig } from '@quorate/server'
+import type { AdminConfig } from '@quorate/config/admin/admin-config'
+import type { ServerConfig } from '@quorate/config/server-config'
 
 /** Names that nobody can register in the public DNS. */
 const privatePatterns = ['*.localhost', '*.svc', '*.cluster.local']

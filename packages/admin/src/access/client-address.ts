@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
-import { plainAddress } from '@quorate/server'
+import { plainAddress } from '@quorate/client/node/host-resolver'
 import { HttpError } from '../http-error.ts'
 
 /**

@@ -1,7 +1,9 @@
 /** Derives the identities that a client with the same credentials and address would have on the client port. */
-import { digestId, type Platform, secretTextsEqual } from '@quorate/protocol'
-import type { ServerConfig } from '@quorate/server'
-import { type Identity, ipIdentity, superIdentity } from '@quorate/tree'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { type Identity, ipIdentity, superIdentity } from '@quorate/tree/acl/identity'
 import { HttpError } from '../http-error.ts'
 
 export interface PresentedCredentials {

@@ -1,7 +1,9 @@
 /** Applies the stored users and grants to what the admin server does outside a ZooKeeper session. */
-import { accessPath, type AccessPolicy, type Grant, Right } from '@quorate/replica/internal'
-import { absent } from '@quorate/tree'
-import { userScheme } from '@quorate/tree/internal'
+import type { AccessPolicy } from '@quorate/replica/access/access-policy'
+import { accessPath, type Grant } from '@quorate/replica/access/access-rules'
+import { Right } from '@quorate/replica/access/grant-tree'
+import { absent } from '@quorate/tree/store/node-store'
+import { userScheme } from '@quorate/tree/acl/identity'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import type { Credentials } from './credentials.ts'

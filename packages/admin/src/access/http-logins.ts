@@ -6,7 +6,9 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
-import { digestAttempt, LoginThrottle, noPolicy } from '@quorate/replica/internal'
+import { noPolicy } from '@quorate/replica/access/access-policy'
+import { LoginThrottle } from '@quorate/replica/access/login-throttle'
+import { digestAttempt } from '@quorate/replica/access/logins'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 

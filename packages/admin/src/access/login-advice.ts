@@ -1,6 +1,6 @@
 /** Tells a refused caller how to log in. It names a file, never its content, and ZooKeeper's `configuration` command shows such paths too. */
 import { resolve } from 'node:path'
-import { shellWord } from '@quorate/log/internal'
+import { shellWord } from '@quorate/log/tools/printable-text'
 import type { AdminContext } from '../admin-context.ts'
 
 export function administratorAdvice(context: AdminContext): string {

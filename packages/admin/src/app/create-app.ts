@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { extname } from 'node:path'
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { memoryBudgetOf } from '@quorate/server/internal'
+import { memoryBudgetOf } from '@quorate/server/memory/memory-budget'
 import { fastify, type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify'
 import { checkRouteAccess } from '../access/access.ts'
 import { Authenticator } from '../access/authenticator.ts'

@@ -1,8 +1,9 @@
 /** Ends the streams, downloads and uploads of an administrator whose password a reload has replaced. */
 import type { Socket } from 'node:net'
-import { digestId, secretTextsEqual } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
-import { replicaOptionsOf } from '@quorate/server'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { replicaOptionsOf } from '@quorate/server/lifecycle/server-options'
 import type { FastifyInstance } from 'fastify'
 import { parseAuthorization } from '../access/credentials.ts'
 import type { AdminContext } from '../admin-context.ts'

@@ -1,13 +1,15 @@
 /** The admin commands about connections, sessions and watches. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { notServing } from '@quorate/server/four-letter-words/answer'
 import {
-  type InspectedServer,
   javaSocketAddress,
   lastOperationName,
-  type ListedConnection,
-  notServing,
-} from '@quorate/server'
+} from '@quorate/server/four-letter-words/connection-words'
+import type {
+  InspectedServer,
+  ListedConnection,
+} from '@quorate/server/four-letter-words/inspected-server'
 import { type CommandFields, type CommandValue, Entries, javaLong } from './command-json.ts'
 
 export function connections(server: InspectedServer): CommandFields {

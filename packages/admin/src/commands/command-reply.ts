@@ -10,7 +10,7 @@ import {
   jsonPieces,
 } from './command-json.ts'
 
-export { notServing as notServingError } from '@quorate/server'
+export { notServing as notServingError } from '@quorate/server/four-letter-words/answer'
 
 /**
  * Every answer has `command` and `error`.

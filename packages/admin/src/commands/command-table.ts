@@ -1,5 +1,5 @@
 /** The admin commands, except `snapshot`, `restore` and `shed_connections`. */
-import type { InspectedServer } from '@quorate/server'
+import type { InspectedServer } from '@quorate/server/four-letter-words/inspected-server'
 import type { AdminContext } from '../admin-context.ts'
 import * as clients from './client-commands.ts'
 import type { CommandFields } from './command-json.ts'

@@ -1,6 +1,10 @@
 /** The admin commands about the ensemble. They answer alike for every consensus engine. */
-import { counterOf, epochOf, formatHostPort, formatZxid, type HostPort } from '@quorate/protocol'
-import type { EnsembleView, InspectedServer } from '@quorate/server'
+import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
+import { counterOf, epochOf, formatZxid } from '@quorate/protocol/txn/zxid'
+import type {
+  EnsembleView,
+  InspectedServer,
+} from '@quorate/server/four-letter-words/inspected-server'
 import type { CommandFields } from './command-json.ts'
 
 /** Apache ZooKeeper answers like a standalone server while a member has no quorum. */

@@ -1,6 +1,9 @@
 /** The admin commands about the server as a whole. */
-import { digestVersion, formatZxid } from '@quorate/protocol'
-import { type InspectedServer, javaAverage, monitorValues } from '@quorate/server'
+import { digestVersion } from '@quorate/protocol/txn/txn-records'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import type { InspectedServer } from '@quorate/server/four-letter-words/inspected-server'
+import { javaAverage } from '@quorate/server/four-letter-words/java-text'
+import { monitorValues } from '@quorate/server/four-letter-words/server-words'
 import { type CommandFields, Entries, NumberText } from './command-json.ts'
 
 /** A consensus ID is text even if it consists of digits. */

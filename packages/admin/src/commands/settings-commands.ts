@@ -4,7 +4,8 @@
  * Compatibility: both are built from the parsed settings, in which secrets are hidden. Apache ZooKeeper returns the raw file and
  * all properties, including passwords. Comments and unknown keys are left out, because they can hold secrets too.
  */
-import { configKeys, type InspectedServer } from '@quorate/server'
+import { configKeys } from '@quorate/config/keys/config-keys'
+import type { InspectedServer } from '@quorate/server/four-letter-words/inspected-server'
 import type { AdminContext } from '../admin-context.ts'
 import type { CommandFields } from './command-json.ts'
 

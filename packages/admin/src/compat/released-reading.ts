@@ -1,11 +1,11 @@
 /** The members of a `Reading` that only a program's own rows of the metric table may still use. Each is computed when it is read. */
-import type { ServerView } from '@quorate/replica'
+import type { ServerView } from '@quorate/replica/monitoring/inspection'
 import {
-  type AutopilotReport,
   autopilotReport,
-  type ServerOperations,
-  type ServingMetrics,
-} from '@quorate/server'
+  type AutopilotReport,
+} from '@quorate/server/four-letter-words/autopilot-word'
+import type { ServingMetrics } from '@quorate/server/monitoring/server-metrics'
+import type { ServerOperations } from '@quorate/server/server-operations'
 
 type Inspection = ServerOperations['inspection']
 

@@ -1,8 +1,8 @@
 /** Serves the admin port. Probes and scrapes are answered here, so a server that receives nothing else never loads the framework. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import type { HttpsAcceptor } from '@quorate/server'
-import { describeDataProblem } from '@quorate/server/internal'
+import type { HttpsAcceptor } from '@quorate/security/tls/https-acceptor'
+import { describeDataProblem } from '@quorate/server/monitoring/data-problems'
 import { clientAddressOf } from '../access/client-address.ts'
 import { RateLimiter } from '../access/rate-limiter.ts'
 import type { AdminContext } from '../admin-context.ts'

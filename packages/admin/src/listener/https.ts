@@ -1,6 +1,6 @@
 /** Tells TLS from plaintext by the first byte of a connection, and completes the handshake before HTTP sees it. */
 import type { Socket } from 'node:net'
-import type { HttpsAcceptor } from '@quorate/server'
+import type { HttpsAcceptor } from '@quorate/security/tls/https-acceptor'
 import type { AdminContext } from '../admin-context.ts'
 import type { ConnectionHandler } from './lazy-listener.ts'
 

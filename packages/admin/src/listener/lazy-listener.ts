@@ -2,9 +2,13 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { isWildcardHost } from '@quorate/protocol'
-import { listeningHost, type LogCode, type LogSink, plainAddress } from '@quorate/server'
-import { admitHttpConnection, isLoopback } from '@quorate/server/internal'
+import { isWildcardHost } from '@quorate/protocol/peer/host-port'
+import { plainAddress } from '@quorate/client/node/host-resolver'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogSink } from '@quorate/server/logging/server-log'
+import { listeningHost } from '@quorate/server/network/addresses'
+import { isLoopback } from '@quorate/server/monitoring/open-risks'
+import { admitHttpConnection } from '@quorate/server/network/descriptor-shares'
 
 export interface ConnectionHandler {
   /** Receives a paused socket. */

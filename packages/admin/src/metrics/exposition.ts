@@ -1,6 +1,6 @@
 /** Prometheus's text format, version 0.0.4. */
-import type { HistogramView } from '@quorate/replica'
-import type { Labels, Samples, Totals } from '@quorate/replica/internal'
+import type { HistogramView } from '@quorate/replica/monitoring/histogram'
+import type { Labels, Samples, Totals } from '@quorate/replica/monitoring/metric-set'
 import type { Metric } from './metric.ts'
 import type { Reading } from './reading.ts'
 

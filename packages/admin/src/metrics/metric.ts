@@ -1,5 +1,5 @@
 /** One row of the metric table. */
-import type { Metric as SourceMetric } from '@quorate/replica/internal'
+import type { Metric as SourceMetric } from '@quorate/replica/monitoring/metric-set'
 import type { Reading } from './reading.ts'
 
 export type Metric = SourceMetric<Reading>

@@ -1,6 +1,8 @@
 /** What the metric table reads in one scrape. */
-import type { HistogramView } from '@quorate/replica'
-import type { ServerConfig, ServerMetrics, ServerOperations } from '@quorate/server'
+import type { HistogramView } from '@quorate/replica/monitoring/histogram'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { ServerMetrics } from '@quorate/server/monitoring/server-metrics'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import type { AdminContext } from '../admin-context.ts'
 import { type ReleasedReading, releasedReading } from '../compat/released-reading.ts'
 

@@ -4,9 +4,9 @@ import {
   type MergedImage,
   writeMergedSnapshot,
 } from '@quorate/backup/merged-snapshot'
-import type { BackupParts } from '@quorate/partition'
-import type { Zxid } from '@quorate/protocol'
-import { nodeEnvironment } from '@quorate/server/internal'
+import type { BackupParts } from '@quorate/partition/backup/backup-calls'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { nodeEnvironment } from '@quorate/server/features/backup/node-environment'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
@@ -46,7 +46,7 @@ export async function writePartitionedSnapshot(
  */
 export async function openPartitionedImage(context: AdminContext): Promise<MergedImage> {
   const parts = backupPartsOf(context)
-  const { openConsistentImage } = await import('@quorate/partition')
+  const { openConsistentImage } = await import('@quorate/partition/backup/consistent-cut')
   return await openConsistentImage(parts).catch((cause: unknown) => {
     throw failure('Cannot take a consistent snapshot', cause)
   })
@@ -55,7 +55,7 @@ export async function openPartitionedImage(context: AdminContext): Promise<Merge
 /** @throws HttpError */
 export async function stopWrites(context: AdminContext, isStopped: boolean): Promise<void> {
   const parts = backupPartsOf(context)
-  const { setWritesStopped } = await import('@quorate/partition')
+  const { setWritesStopped } = await import('@quorate/partition/backup/backup-calls')
   await setWritesStopped(parts, isStopped).catch((cause: unknown) => {
     throw failure(`Cannot ${isStopped ? 'stop' : 'resume'} writes in all groups`, cause)
   })

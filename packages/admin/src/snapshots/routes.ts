@@ -4,7 +4,7 @@
  * Compatibility: both commands need an administrator. Apache ZooKeeper allows them to any client with all permissions on the root node,
  * and the default ACL grants those to all clients.
  */
-import { formatZxid } from '@quorate/protocol'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { requireAdministrator, requireWritable } from '../access/access.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'

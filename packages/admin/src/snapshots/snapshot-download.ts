@@ -5,9 +5,13 @@
  * Compatibility: Apache ZooKeeper sends no snapshot unless it can write the file.
  */
 import { Readable } from 'node:stream'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { callInBackground, openReadable, type ReadableFile } from '@quorate/server/internal'
-import { snapshotStream } from '@quorate/server/internal-tools'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import {
+  callInBackground,
+  openReadable,
+  type ReadableFile,
+} from '@quorate/server/disk/background-files'
+import { snapshotStream } from '@quorate/server/storage/snapshot-stream'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { AdminContext } from '../admin-context.ts'
 import { notServingError } from '../commands/command-reply.ts'

@@ -6,29 +6,22 @@
 import { statfs } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
-import {
-  BackupError,
-  BackupState,
-  type Disk,
-  restoreEpochMargin,
-  runSettling,
-  type ScratchTree,
-  snapshotName,
-  SnapshotWriter,
-  versionDirectory,
-} from '@quorate/log'
-import { replyOf } from '@quorate/log/internal'
-import { epochOf, type Zxid } from '@quorate/protocol'
-import { unreadableRules } from '@quorate/replica/internal'
-import {
-  nativeDecompressor,
-  nativePlatform,
-  removeScratchStores,
-  ScratchStore,
-  SnapshotJob,
-} from '@quorate/server'
-import { blockBytesOf, callInBackground } from '@quorate/server/internal'
-import { type LatestAccess, restoredAccess } from '@quorate/server/internal-tools'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import { BackupState, restoreEpochMargin } from '@quorate/log/backup/backup-state'
+import { runSettling, type ScratchTree } from '@quorate/log/backup/scratch-tree'
+import { snapshotName, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { SnapshotWriter } from '@quorate/log/snapshot/snapshot-writer'
+import { replyOf } from '@quorate/log/disk/background'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { unreadableRules } from '@quorate/replica/access/access-rules'
+import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { removeScratchStores, ScratchStore } from '@quorate/server/storage/scratch-store'
+import { SnapshotJob } from '@quorate/server/storage/snapshot-job'
+import { callInBackground } from '@quorate/server/disk/background-files'
+import { blockBytesOf } from '@quorate/server/disk/disk-full'
+import { type LatestAccess, restoredAccess } from '@quorate/server/features/backup/restored-access'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'

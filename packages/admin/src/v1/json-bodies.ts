@@ -1,5 +1,5 @@
 /** Parses the JSON bodies of the API. Their size alone does not bound the memory, which also depends on their number and their shape. */
-import { memoryBudgetOf } from '@quorate/server/internal'
+import { memoryBudgetOf } from '@quorate/server/memory/memory-budget'
 import type { FastifyRequest } from 'fastify'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { readBody } from '../app/request-body.ts'

@@ -1,6 +1,6 @@
 /** `GET /v1/openapi.json`, generated from the schemas of the routes. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { packageVersion } from '@quorate/server'
+import { packageVersion } from '@quorate/server/monitoring/server-version'
 import { fastify, type RouteOptions } from 'fastify'
 import { jsonSchemaTransform } from 'fastify-type-provider-zod'
 import { z } from 'zod'

@@ -1,6 +1,6 @@
 /** The JSON API. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { shownIdentities } from '@quorate/tree/internal'
+import { shownIdentities } from '@quorate/tree/acl/identity'
 import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { registerAccess } from './access/routes.ts'

@@ -4,8 +4,10 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { readAcl } from '@quorate/client'
-import { hasCode, lenientText, unless } from '@quorate/client/internal-core'
-import { accessAcl, AccessError, LimitsError } from '@quorate/replica/internal'
+import { lenientText } from '@quorate/client/codecs/value-codec'
+import { hasCode, unless } from '@quorate/client/zookeeper-error'
+import { accessAcl, AccessError } from '@quorate/replica/access/access-rules'
+import { LimitsError } from '@quorate/replica/admission/limits'
 import { HttpError } from '../http-error.ts'
 import type { UserClient } from './users/user-client.ts'
 

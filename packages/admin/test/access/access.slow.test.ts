@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import * as fc from 'fast-check'
 import { isAllowedHost, isCrossSite } from '../../src/access/browser-guards.ts'
 import { parseAuthorization } from '../../src/access/credentials.ts'

@@ -3,10 +3,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { resolveConfig, startServer } from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
+import { startServer } from '@quorate/server/lifecycle/start-server'
 import { freePorts } from '../../../../harness/ports.ts'
 import { until } from '../../../../harness/wait.ts'
-import { startAdmin } from '../../src/index.ts'
+import { startAdmin } from '../../src/start-admin.ts'
 import { send } from '../admin-fixture.ts'
 
 test('an admin port that opens before the ensemble is created admits its administrator', async (t) => {

@@ -4,13 +4,8 @@ import { once } from 'node:events'
 import { type IncomingMessage, request as httpRequest } from 'node:http'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
 import { digestId, type ZooKeeper } from '@quorate/client'
-import {
-  accessPath,
-  type AccessRules,
-  formatLimits,
-  type Grant,
-  limitsPath,
-} from '@quorate/replica/internal'
+import { accessPath, type AccessRules, type Grant } from '@quorate/replica/access/access-rules'
+import { formatLimits, limitsPath } from '@quorate/replica/admission/limits'
 import type { TestServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { administrator, administratorLogin, administratorSettings } from '../admin-fixture.ts'

@@ -1,5 +1,5 @@
 /** A Fastify application with one route for each access rule, behind the real checks. */
-import { resolveConfig } from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
 import type { Settings } from '@quorate/testkit'
 import { fastify, type InjectOptions } from 'fastify'
 import { checkRouteAccess, requireWordAccess, requireWritable } from '../../src/access/access.ts'

@@ -1,7 +1,8 @@
 /** Users and grants on the admin port of a standalone server. grants.slow.test.ts covers the other modes. */
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
-import { authPacket, OpCode } from '@quorate/protocol'
+import { authPacket } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { fourLetterWords } from '../../../config/src/admin/words.ts'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'

@@ -6,7 +6,7 @@ import {
   type AccessRules,
   formatAccess,
   noRules,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/access/access-rules'
 
 /** Part of every stored password. No answer may contain it. */
 export const verifier = 'feed'.repeat(8)

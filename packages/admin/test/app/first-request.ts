@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
 import { registerHooks } from 'node:module'
-import { resolveConfig } from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
 import { startAdmin } from '../../src/start-admin.ts'
 
 const { config } = resolveConfig({ file: undefined })

@@ -1,6 +1,6 @@
 /** Typed access to the endpoints under test. */
 import assert from 'node:assert/strict'
-import { formatSessionId, type SessionId } from '@quorate/protocol'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import { type SessionDetail, sessionDetailSchema } from '../../src/v1/contract/sessions.ts'
 import { administrator, type Answer, send } from '../admin-fixture.ts'
 import { eventually } from '../../../../harness/wait.ts'

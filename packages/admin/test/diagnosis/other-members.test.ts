@@ -1,8 +1,8 @@
 /** What the admin server makes of members whose answers are made up. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
-import type { ServerOperations } from '@quorate/server'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import { EnsembleLoad } from '../../src/v1/ensemble/ensemble-load.ts'
 import { endSession } from '../../src/v1/sessions/end-session.ts'
 import { connectionsAfter } from '../../src/v1/sessions/session-connections.ts'

@@ -4,7 +4,8 @@ import { closeSync, openSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { devNull } from 'node:os'
 import { setImmediate as turn } from 'node:timers/promises'
-import { resolveConfig, Server } from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
+import { Server } from '@quorate/server/server'
 import { LazyListener } from '../../src/listener/lazy-listener.ts'
 
 const text = `dataDir=${process.argv[2]}\nclientPort=0\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\nquorate.storage=rocksdb`

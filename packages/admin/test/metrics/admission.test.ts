@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { formatLimits, limitsPath } from '@quorate/replica/internal'
+import { formatLimits, limitsPath } from '@quorate/replica/admission/limits'
 import { until } from '../../../../harness/wait.ts'
 import { administratorLogin, send, startAdminServer } from '../admin-fixture.ts'
 

@@ -6,7 +6,7 @@ import { after, describe, it } from 'node:test'
 import { until } from '../../../../harness/wait.ts'
 import { processMemory } from '../../../server/src/memory/process-memory.ts'
 import { budgetBytes, FakeGauge } from '../../../server/test/memory/fake-gauge.ts'
-import type * as v1 from '../../src/v1/contract/index.ts'
+import type { ChangeEvent, NodeHistory } from '../../src/v1/contract/changes.ts'
 import { administratorLogin, send, startAdminServer } from '../admin-fixture.ts'
 import { alice, aliceOnly, text, TreeClient } from './tree/tree-client.ts'
 
@@ -17,7 +17,7 @@ await zk.addAuth('digest', alice)
 const api = new TreeClient(server)
 const asAlice = new TreeClient(server, alice)
 
-type Stream = AsyncGenerator<v1.ChangeEvent, undefined>
+type Stream = AsyncGenerator<ChangeEvent, undefined>
 
 /** The next events other than progress, each as one line, and the cursor of the last. */
 async function take(stream: Stream, count: number): Promise<{ lines: string[]; cursor: string }> {
@@ -149,8 +149,8 @@ describe('the change stream', () => {
         assert.equal(event.type === 'changed' && event.value === value && event.version, version++)
     }
     await stream.return(undefined)
-    const page = await api.ok<v1.NodeHistory>('GET history', { path })
-    const older = await api.ok<v1.NodeHistory>('GET history', {
+    const page = await api.ok<NodeHistory>('GET history', { path })
+    const older = await api.ok<NodeHistory>('GET history', {
       path,
       before: page.next!,
       limit: 1,
@@ -166,7 +166,7 @@ describe('the change stream', () => {
     const { stream, socket, cursor } = await stalledStream(user, path)
     let from = cursor
     for (let i = 0; i < 12; i++) await writer.set(path, 'x'.repeat(500_000))
-    await until(async () => (await user.ok<v1.NodeHistory>('GET history', { path })).next === null)
+    await until(async () => (await user.ok<NodeHistory>('GET history', { path })).next === null)
     socket.uncork()
     const versions = []
     for await (const event of stream) {
@@ -217,7 +217,7 @@ describe('the change stream', () => {
     const bob = new TreeClient(server, 'bob:secret')
     const query = { path: '/by-bob' }
     await bob.ok('POST node', query, {})
-    const [{ sessionId }] = (await bob.ok<v1.NodeHistory>('GET history', query)).entries
+    const [{ sessionId }] = (await bob.ok<NodeHistory>('GET history', query)).entries
     const stream = bob.changes(query)
     await firstCursor(stream)
     await new TreeClient(server, administratorLogin).ok(`DELETE sessions/${sessionId}`)
@@ -265,11 +265,11 @@ describe('the history of a node', () => {
     await zk.create('/edited', 'one', { acl: aliceOnly })
     await asAlice.ok('PUT node', query, { value: text('two'), version: 0 })
     await zk.delete('/edited')
-    const { entries, next } = await asAlice.ok<v1.NodeHistory>('GET history', {
+    const { entries, next } = await asAlice.ok<NodeHistory>('GET history', {
       ...query,
       limit: 2,
     })
-    const last = await asAlice.ok<v1.NodeHistory>('GET history', { ...query, before: next! })
+    const last = await asAlice.ok<NodeHistory>('GET history', { ...query, before: next! })
     assert.deepEqual(
       [...entries, ...last.entries].map(({ type, value }) => [type, value]),
       [
@@ -282,7 +282,7 @@ describe('the history of a node', () => {
     assert.equal(BigInt(entries[0].sessionId!), zk.sessionId)
     assert.match(entries[1].address!, /^127\.0\.0\.1/)
     assert.ok(entries[1].identities.includes('digest:alice'))
-    const denied = await api.ok<v1.NodeHistory>('GET history', query)
+    const denied = await api.ok<NodeHistory>('GET history', query)
     assert.deepEqual(
       denied.entries.map(({ type, value, stat, sessionId }) => [type, value, stat, sessionId]),
       [

@@ -1,7 +1,7 @@
 /** The routes that show the past need a verified login. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatSessionId } from '@quorate/protocol'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import { administratorLogin, send, startAdminServer } from '../admin-fixture.ts'
 
 test('only a verified login sees histories, deleted paths and ended sessions', async () => {

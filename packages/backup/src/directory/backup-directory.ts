@@ -7,32 +7,29 @@
  * 3. Only the backups of the given history are removed, and none whose manifest cannot be read.
  * 4. A backup that has lost its snapshot or a log file does not count towards the backups that are kept.
  */
-import {
-  checkBackupConsistent,
-  type Disk,
-  groupsDirectory,
-  LogError,
-  LogFileReader,
-  logName,
-  parseLogName,
-  readBackup,
-  runSettling,
-  snapshotName,
-} from '@quorate/log'
+import { checkBackupConsistent, readBackup } from '@quorate/log/backup/read-backup'
+import { runSettling } from '@quorate/log/backup/scratch-tree'
+import { logName, parseLogName, snapshotName } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { groupsDirectory } from '@quorate/log/disk/partition-marker'
+import { LogError } from '@quorate/log/log-error'
+import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
 import {
   archivedLogDirectory,
   backupFolderPattern,
-  frameStartLength,
   lacksLogFiles,
-  logHeaderLength,
   manifestName,
   type StoredBackup,
+} from '@quorate/log/backup/stored-backups'
+import {
+  frameStartLength,
+  logHeaderLength,
   txnZxid,
   writeLogHeader,
-} from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
-import type { LogCursor } from '@quorate/replica/internal'
-import { SnapshotCheck } from '@quorate/tree'
+} from '@quorate/log/txn-log/log-format'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { LogCursor } from '@quorate/replica/persistence/log-page'
+import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
 import { compactTime } from '../compact-time.ts'
 import type { BackupEnvironment } from '../environment.ts'
 import type { BackupMedium } from './backup-medium.ts'

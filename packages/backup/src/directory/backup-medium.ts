@@ -1,6 +1,6 @@
 /** What `BackupDirectory` needs from a file system or a bucket. A file appears only when it is whole and durable. */
-import type { Disk } from '@quorate/log'
-import type { StoredBackup } from '@quorate/log/internal'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { StoredBackup } from '@quorate/log/backup/stored-backups'
 
 type Awaitable<T> = T | Promise<T>
 

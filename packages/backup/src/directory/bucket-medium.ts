@@ -4,16 +4,18 @@
  * 1. A failed request fails the call. It is never evidence that an object is absent or damaged.
  * 2. Only objects with the names that Quorate writes are deleted, and only the uploads that it has recorded are aborted.
  */
-import { type Disk, MemoryDisk, snapshotName } from '@quorate/log'
+import { snapshotName } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
 import {
   backupFolderPattern,
   compareBackups,
   manifestName,
   parseManifest,
   type StoredBackup,
-} from '@quorate/log/internal'
-import { utf8Decode } from '@quorate/protocol'
-import { isJsonObject, parseJson } from '@quorate/protocol/internal'
+} from '@quorate/log/backup/stored-backups'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import { isJsonObject, parseJson } from '@quorate/protocol/platform/json'
 import { nameOf, parentOf } from '../paths.ts'
 import type { BackupMedium, Verify } from './backup-medium.ts'
 import { chunksOf } from './file-chunks.ts'

@@ -1,4 +1,4 @@
-import type { DiskFile } from '@quorate/log'
+import type { DiskFile } from '@quorate/log/disk/disk'
 
 const chunkBytesMax = 1_048_576
 

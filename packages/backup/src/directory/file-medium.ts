@@ -1,14 +1,15 @@
 /** Backups in a file system. Its calls block. */
-import { type Disk, type DiskFile, rethrow, snapshotName } from '@quorate/log'
+import { snapshotName } from '@quorate/log/disk/data-directories'
+import type { Disk, DiskFile } from '@quorate/log/disk/disk'
+import { rethrow } from '@quorate/log/disk/steps'
 import {
   archivedLogDirectory,
   findBackups,
-  isUnreadable,
   manifestName,
-  readFile,
   type StoredBackup,
-} from '@quorate/log/internal'
-import { utf8Encode } from '@quorate/protocol'
+} from '@quorate/log/backup/stored-backups'
+import { isUnreadable, readFile } from '@quorate/log/disk/read-file'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { BackupClock } from '../environment.ts'
 import { nameOf, parentOf } from '../paths.ts'
 import type { BackupMedium, Verify } from './backup-medium.ts'

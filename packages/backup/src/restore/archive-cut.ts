@@ -6,9 +6,9 @@
  *    the transaction is known to be earlier: from the manifest, a checkpoint, or a later transaction of the same log.
  * 3. If the root group's log passes the requested time twice, the checkpoints keep the data groups at the same one of those moments.
  */
-import type { GroupZxids, StoredBackup } from '@quorate/log/internal'
-import type { ZxidBounds } from '@quorate/partition/internal'
-import type { Zxid } from '@quorate/protocol'
+import type { GroupZxids, StoredBackup } from '@quorate/log/backup/stored-backups'
+import type { ZxidBounds } from '@quorate/partition/restore/log-span'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type ArchivedTxn, archivedTxns, groupsOf } from './archived-log.ts'
 import type { RestoreFiles } from './restore-ports.ts'
 

@@ -1,7 +1,11 @@
 /** Finds where the archived logs of a backup are missing or damaged. */
-import { BackupError } from '@quorate/log'
-import { archivedLogDirectory, lacksLogFiles, type StoredBackup } from '@quorate/log/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import {
+  archivedLogDirectory,
+  lacksLogFiles,
+  type StoredBackup,
+} from '@quorate/log/backup/stored-backups'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { archivedTxns, groupsOf } from './archived-log.ts'
 import { describeRanges } from './restorable-times.ts'
 import type { RestoreFiles } from './restore-ports.ts'

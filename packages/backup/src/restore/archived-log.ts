@@ -1,8 +1,16 @@
 /** Lists the transactions that a scheduled backup has archived. */
-import { LogError, TxnLogReader } from '@quorate/log'
-import { archivedLogDirectory, type GroupZxids, type StoredBackup } from '@quorate/log/internal'
-import { checkpointZxidsIn } from '@quorate/partition/internal'
-import { JuteReader, OpCode, txnHeader, type Zxid } from '@quorate/protocol'
+import { LogError } from '@quorate/log/log-error'
+import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
+import {
+  archivedLogDirectory,
+  type GroupZxids,
+  type StoredBackup,
+} from '@quorate/log/backup/stored-backups'
+import { checkpointZxidsIn } from '@quorate/partition/restore/logged-checkpoint'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { txnHeader } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { RestoreFiles } from './restore-ports.ts'
 
 export interface ArchivedTxn {

@@ -1,8 +1,9 @@
 /** Chooses the backup to restore from the directory of scheduled backups. Each refusal names what can be restored. */
-import { BackupError, restoreEpochMargin } from '@quorate/log'
-import { compareZxids, type StoredBackup } from '@quorate/log/internal'
-import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
-import { formatTime } from '@quorate/protocol/internal'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
+import { compareZxids, type StoredBackup } from '@quorate/log/backup/stored-backups'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
 import { parentOf } from '../paths.ts'
 import { firstGapOf } from './archive-gaps.ts'
 import { describeRanges, merged } from './restorable-times.ts'

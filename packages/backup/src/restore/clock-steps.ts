@@ -2,10 +2,10 @@
  * Keeps a wrong clock from silently shortening the restore of a scheduled backup. A replay stops at the first transaction that is dated
  * after its limit, which is too early if the clock was ahead then. The replay itself notices a clock that went back within its own logs.
  */
-import { BackupError } from '@quorate/log'
-import { compareZxids, type StoredBackup } from '@quorate/log/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { formatTime } from '@quorate/protocol/internal'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import { compareZxids, type StoredBackup } from '@quorate/log/backup/stored-backups'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
 import { type ArchivedTxn, archivedTxns, groupsOf } from './archived-log.ts'
 import type { RestoreFiles, RestorePorts } from './restore-ports.ts'
 

@@ -1,7 +1,9 @@
 /** Loads the state at a point from a directory of scheduled backups. */
-import { snapshotName } from '@quorate/log'
-import { readFile, type StoredBackup } from '@quorate/log/internal'
-import { formatTime, ifReadable } from '@quorate/protocol/internal'
+import { snapshotName } from '@quorate/log/disk/data-directories'
+import type { StoredBackup } from '@quorate/log/backup/stored-backups'
+import { readFile } from '@quorate/log/disk/read-file'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
 import { archiveCutOf } from './archive-cut.ts'
 import { explainGap, hasLostLogFile } from './archive-gaps.ts'
 import { checkOrigin, chooseBackup, highestZxidOf } from './backup-choice.ts'

@@ -1,9 +1,13 @@
 /** Loads a snapshot, and advances it by one log or by the logs of all groups. */
-import { BackupError, BackupState, replayLogsInSteps, versionDirectory } from '@quorate/log'
-import type { GroupZxids } from '@quorate/log/internal'
-import { PointInTime, type ReplayedGroup, type ZxidBounds } from '@quorate/partition/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { counted, formatTime } from '@quorate/protocol/internal'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import { BackupState } from '@quorate/log/backup/backup-state'
+import { replayLogsInSteps } from '@quorate/log/backup/log-replay'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { GroupZxids } from '@quorate/log/backup/stored-backups'
+import type { ZxidBounds } from '@quorate/partition/restore/log-span'
+import { PointInTime, type ReplayedGroup } from '@quorate/partition/restore/point-in-time'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { counted, formatTime } from '@quorate/protocol/platform/message-parts'
 import type { RestorePoint, RestorePorts, RestoreSource } from './restore-ports.ts'
 
 export interface StateInput extends RestorePoint {

@@ -2,15 +2,16 @@
  * Keeps fencing tokens rising if a restore names only a part of a backup directory. The rest of that directory may hold the backups of
  * an ensemble that was restored from the same part before, and has issued tokens in a later epoch.
  */
-import { type Disk, fileSize } from '@quorate/log'
+import { fileSize } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
 import {
   backupFolderPattern,
   findBackups,
   historyPattern,
   manifestName,
   type StoredBackup,
-} from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
+} from '@quorate/log/backup/stored-backups'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { nameOf, parentOf } from '../paths.ts'
 import { highestZxidOf } from './backup-choice.ts'
 import type { RestorePorts, RestoreSource } from './restore-ports.ts'

@@ -1,6 +1,6 @@
 /** The times that the manifests of backups offer. */
-import type { StoredBackup } from '@quorate/log/internal'
-import { formatTime } from '@quorate/protocol/internal'
+import type { StoredBackup } from '@quorate/log/backup/stored-backups'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
 
 export function timeRangesOf(
   backups: readonly StoredBackup[],

@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 /** Why `quorate restore` failed. */
 export type RestoreErrorCode =

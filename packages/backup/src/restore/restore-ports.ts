@@ -1,6 +1,9 @@
 /** The input and the result of a restore's decisions, and what they need from the command that runs them. */
-import type { BackupSource, BackupState, ScratchTree, SlicedLoad } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
+import type { BackupState } from '@quorate/log/backup/backup-state'
+import type { BackupSource } from '@quorate/log/backup/read-backup'
+import type { ScratchTree } from '@quorate/log/backup/scratch-tree'
+import type { SlicedLoad } from '@quorate/log/recovery/sliced-load'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export type BackupPart = 'manifests' | 'snapshot' | 'logs'
 

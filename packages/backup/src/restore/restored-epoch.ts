@@ -1,6 +1,6 @@
 /** The epoch of a restored ensemble. Its zxids, which clients use as fencing tokens, must be above all that were issued before. */
-import { restoreEpochMargin } from '@quorate/log'
-import { epochOf, type Zxid } from '@quorate/protocol'
+import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { RestoreError } from './restore-error.ts'
 
 /** The servers that one command restores. */

@@ -6,9 +6,9 @@
  * 2. Logs are purged, so each member also remembers how far the archive is known to be its past, and shares that with the others.
  * 3. That knowledge is tied to the data by an anchor, a recent transaction. It is dropped if the log does not continue the anchor.
  */
-import type { GroupZxids } from '@quorate/log/internal'
-import { counterOf, epochOf } from '@quorate/protocol'
-import type { LogCursor } from '@quorate/replica/internal'
+import type { GroupZxids } from '@quorate/log/backup/stored-backups'
+import { counterOf, epochOf } from '@quorate/protocol/txn/zxid'
+import type { LogCursor } from '@quorate/replica/persistence/log-page'
 import type { NewestBackup } from '../directory/backup-directory.ts'
 import type { BackupRecord } from './backup-record.ts'
 import type { BackupSource } from './backup-source.ts'

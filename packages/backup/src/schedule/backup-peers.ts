@@ -1,5 +1,5 @@
 /** How the members that have a backup directory learn each other's state, and agree on the one that takes the backups. */
-import type { GroupZxids } from '@quorate/log/internal'
+import type { GroupZxids } from '@quorate/log/backup/stored-backups'
 import type { BackupClock } from '../environment.ts'
 import type { HistoryRecord } from './backup-record.ts'
 import type { ListedBackup } from './scheduled-backups.ts'

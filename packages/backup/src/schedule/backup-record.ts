@@ -2,19 +2,22 @@
  * What a server knows about the backups of its ensemble. The members exchange it, and each keeps it in `version-2/backups.json`, which is
  * lost with the data and removed by a restore. The history is how they tell their own backups from others in the same directory.
  */
-import { type Disk, restoreEpochMargin, versionDirectory, writeFileAtomically } from '@quorate/log'
+import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
 import {
   backupRecordName,
   compareZxids,
   type GroupZxids,
   historyPattern,
-  readHead,
-  replyOf,
   type StoredBackup,
-  whenRead,
-} from '@quorate/log/internal'
-import { utf8Decode, utf8Encode } from '@quorate/protocol'
-import type { LogCursor } from '@quorate/replica/internal'
+} from '@quorate/log/backup/stored-backups'
+import { replyOf } from '@quorate/log/disk/background'
+import { whenRead } from '@quorate/log/disk/fetched-disk'
+import { readHead } from '@quorate/log/disk/read-file'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { LogCursor } from '@quorate/replica/persistence/log-page'
 import { compactTime } from '../compact-time.ts'
 import type { BackupEnvironment } from '../environment.ts'
 import { parentOf } from '../paths.ts'

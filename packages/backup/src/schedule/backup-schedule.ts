@@ -6,10 +6,10 @@
  *    both work, the directory still stays valid.
  * 3. No failure leaves this class, and a stop does not wait for the directory.
  */
-import type { LogCode } from '@quorate/consensus'
-import type { StoredBackup } from '@quorate/log/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { formatTime } from '@quorate/protocol/internal'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { StoredBackup } from '@quorate/log/backup/stored-backups'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
 import { type DirectoryCalls, DirectoryError } from '../directory/directory-calls.ts'
 import { type BackupEnvironment, sleep } from '../environment.ts'
 import { BackupLineage } from './backup-lineage.ts'

@@ -1,10 +1,12 @@
 /** What a backup reads from the running server: snapshots of the whole tree, and the committed transactions of each group. */
-import type { Disk } from '@quorate/log'
-import { type GroupZxids, inBackground } from '@quorate/log/internal'
-import type { PartitionNode } from '@quorate/partition'
-import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
-import type { ServerReplica } from '@quorate/replica'
-import type { LogCursor, LogPage } from '@quorate/replica/internal'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { GroupZxids } from '@quorate/log/backup/stored-backups'
+import { inBackground } from '@quorate/log/disk/background'
+import type { PartitionNode } from '@quorate/partition/hosting/partition-node'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { LogCursor, LogPage } from '@quorate/replica/persistence/log-page'
 import { type BackupEnvironment, sleep } from '../environment.ts'
 import { type MergedImage, writeMergedSnapshot } from '../merged-snapshot.ts'
 

@@ -1,5 +1,5 @@
 /** The state of scheduled backups, as `srvr` and the admin server report it. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export interface BackupSettings {
   /** An absolute path or an `s3://` URL, unless there is a `problem`. */

@@ -9,14 +9,14 @@
  * 6. A manifest describes a moment that was sampled before the round wrote anything, so a slow directory does not spread it out.
  * 7. A backup that has lost a file ends, because nothing after that file can be restored.
  */
-import { restoreEpochMargin } from '@quorate/log'
+import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
 import {
   type BackupManifest,
   compareZxids,
   type GroupZxids,
   type StoredBackup,
-} from '@quorate/log/internal'
-import { epochOf, type Zxid } from '@quorate/protocol'
+} from '@quorate/log/backup/stored-backups'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { NewestBackup, OpenBackup } from '../directory/backup-directory.ts'
 import { type DirectoryCalls, DirectoryError } from '../directory/directory-calls.ts'
 import { type BackupClock, sleep } from '../environment.ts'

@@ -1,7 +1,8 @@
 /** `quorate accept-loss`: lets a damaged server continue with the data that is intact. */
-import { acceptLoss, type LossRequest, type ReplicaLoss } from '@quorate/data-tools'
-import { printableText } from '@quorate/log'
-import { formatZxid } from '@quorate/protocol'
+import { acceptLoss, type LossRequest } from '@quorate/data-tools/accept-loss/accept-loss'
+import type { ReplicaLoss } from '@quorate/data-tools/accept-loss/replica-loss'
+import { printableText } from '@quorate/log/tools/printable-text'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { startProgress } from '../terminal/progress.ts'

@@ -1,7 +1,9 @@
 /** The output of `quorate accept-loss --discard`. */
-import { discardHistory, type HistoryDiscard, type LossRequest } from '@quorate/data-tools'
-import { printableText } from '@quorate/log'
-import { formatZxid } from '@quorate/protocol'
+import type { LossRequest } from '@quorate/data-tools/accept-loss/accept-loss'
+import { discardHistory } from '@quorate/data-tools/accept-loss/discard-history'
+import type { HistoryDiscard } from '@quorate/data-tools/accept-loss/history-discard'
+import { printableText } from '@quorate/log/tools/printable-text'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 
 export async function runDiscard(request: LossRequest, say: (line: string) => void): Promise<void> {
   await discardHistory(request, (discard) => {

@@ -1,7 +1,7 @@
 /** What the subcommands of `quorate users` and `quorate grants` share. */
-import type { AccessChange } from '@quorate/admin/contract'
-import { counted } from '@quorate/data-tools/reporting'
-import { printableJson, printableText } from '@quorate/log'
+import type { AccessChange } from '@quorate/admin/v1/contract/access'
+import { counted } from '@quorate/protocol/platform/message-parts'
+import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { type CommandEntry, defineCommand, type Failure } from '../arguments/command.ts'
 import type { OptionSpecs, Syntax, Values } from '../arguments/syntax.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'

@@ -1,8 +1,12 @@
 /** `quorate grants` and its subcommands. */
-import type { Access, AccessReport, GrantKey, GrantProposal } from '@quorate/admin/contract'
-import { counted } from '@quorate/data-tools/reporting'
-import { printableText } from '@quorate/log'
-import { shellWord } from '@quorate/log/internal'
+import type {
+  Access,
+  AccessReport,
+  GrantKey,
+  GrantProposal,
+} from '@quorate/admin/v1/contract/access'
+import { counted } from '@quorate/protocol/platform/message-parts'
+import { printableText, shellWord } from '@quorate/log/tools/printable-text'
 import { type Command, defineListingGroup } from '../arguments/command.ts'
 import { ChrootPaths, warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { alignedLines } from '../status/columns.ts'

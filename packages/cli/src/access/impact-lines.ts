@@ -1,7 +1,7 @@
 /** Describes the clients that a change of the access rules affects. Every line is escaped. */
-import type { AccessChange, AccessImpact, AffectedClient } from '@quorate/admin/contract'
-import { counted } from '@quorate/data-tools/reporting'
-import { printableText } from '@quorate/log'
+import type { AccessChange, AccessImpact, AffectedClient } from '@quorate/admin/v1/contract/access'
+import { counted } from '@quorate/protocol/platform/message-parts'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { alignedLines } from '../status/columns.ts'
 
 const rowsMax = 30

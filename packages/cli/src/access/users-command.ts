@@ -1,9 +1,9 @@
 /** `quorate users` and its subcommands. */
 import { fstatSync, rmSync } from 'node:fs'
-import type { Access, AccessChange, NewUser, UserChange } from '@quorate/admin/contract'
+import type { Access, AccessChange, NewUser, UserChange } from '@quorate/admin/v1/contract/access'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import { printableJson, printableText } from '@quorate/log'
-import { generatePassword } from '@quorate/server/internal'
+import { printableJson, printableText } from '@quorate/log/tools/printable-text'
+import { generatePassword } from '@quorate/server/secrets/administrator'
 import { type Command, defineListingGroup, type Failure } from '../arguments/command.ts'
 import { duration } from '../arguments/duration.ts'
 import type { Values } from '../arguments/syntax.ts'

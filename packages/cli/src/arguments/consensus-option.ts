@@ -1,5 +1,6 @@
 /** A command-line option that names a consensus engine. */
-import { type ConsensusName, consensusNames, suggestChoice } from '@quorate/server'
+import { suggestChoice } from '@quorate/config/values/config-value'
+import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
 import type { TextOption } from './syntax.ts'
 
 export function consensusOption(help: string): TextOption & { readonly read: typeof read } {

@@ -1,6 +1,6 @@
 /** Names the right command for a typo, or for a command of zkCli, zkServer.sh, etcdctl, consul or a Unix shell. A guess is never run. */
 import { existsSync } from 'node:fs'
-import { nearestWord } from '@quorate/protocol/internal'
+import { nearestWord } from '@quorate/protocol/platform/nearest-word'
 
 type Guess = readonly [typed: string, commandLine: string, inShell?: string]
 

@@ -1,6 +1,7 @@
 /** An `s3://` location on the command line. */
-import { bucketUrlRule, parseBucketUrl } from '@quorate/server/internal'
-import { Bucket, BucketError } from '@quorate/server/internal-tools'
+import { bucketUrlRule, parseBucketUrl } from '@quorate/config/storage/bucket-url'
+import { Bucket } from '@quorate/server/features/backup/bucket/bucket'
+import { BucketError } from '@quorate/server/features/backup/bucket/bucket-error'
 import { DataToolError } from './data-tool-error.ts'
 
 /** Runs requests for one location. @throws DataToolError BUCKET_URL_INVALID, BUCKET_REQUEST_FAILED */

@@ -11,11 +11,16 @@ import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
-import type { BackupPart } from '@quorate/data-tools'
+import type { BackupPart } from '@quorate/backup/restore/restore-ports'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import { backupFolderPattern, historyPattern, manifestName } from '@quorate/log/internal'
-import { isBucketUrl } from '@quorate/server/internal'
-import { Bucket, BucketError } from '@quorate/server/internal-tools'
+import {
+  backupFolderPattern,
+  historyPattern,
+  manifestName,
+} from '@quorate/log/backup/stored-backups'
+import { isBucketUrl } from '@quorate/config/storage/bucket-url'
+import { Bucket } from '@quorate/server/features/backup/bucket/bucket'
+import { BucketError } from '@quorate/server/features/backup/bucket/bucket-error'
 import type { Messages } from '../terminal/messages.ts'
 import { startProgress } from '../terminal/progress.ts'
 import { cleanUpOnSignal, deliverSignals } from '../terminal/signals.ts'

@@ -1,6 +1,6 @@
-import { CodedError } from '@quorate/data-tools/reporting'
-import type { AdminErrorCode } from '@quorate/partition'
-import type { MaintenanceErrorCode } from '@quorate/server'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
+import type { AdminErrorCode } from '@quorate/partition/admin/admin-messages'
+import type { MaintenanceErrorCode } from '@quorate/server/features/maintenance/maintenance-error'
 
 /** Why `quorate backup`, `debug`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed, or why a command cannot use a bucket. */
 export type DataToolErrorCode =

@@ -1,18 +1,19 @@
 /** `quorate backup --list`: the scheduled backups in a directory or a bucket, as their manifests describe them. */
 import { readdirSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { describeRanges, timeRangesOf } from '@quorate/data-tools'
-import { toolDisk } from '@quorate/data-tools/files'
-import { formatTime } from '@quorate/data-tools/reporting'
-import { printableJson, snapshotName } from '@quorate/log'
+import { describeRanges, timeRangesOf } from '@quorate/backup/restore/restorable-times'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
+import { snapshotName } from '@quorate/log/disk/data-directories'
+import { printableJson } from '@quorate/log/tools/printable-text'
 import {
   archivedLogDirectory,
   findBackups,
   lacksLogFiles,
-  namesIn,
   type StoredBackup,
-} from '@quorate/log/internal'
-import { formatZxid } from '@quorate/protocol'
+} from '@quorate/log/backup/stored-backups'
+import { namesIn } from '@quorate/log/directory/inventory'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import { alignedLines } from '../status/columns.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { printLines, type TextOutput } from '../terminal/text-output.ts'

@@ -12,9 +12,9 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { toolDisk } from '@quorate/data-tools/files'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import { rethrow } from '@quorate/log'
+import { rethrow } from '@quorate/log/disk/steps'
 import { cleanUpOnSignal } from '../terminal/signals.ts'
 import { DataToolError } from './data-tool-error.ts'
 

@@ -1,6 +1,6 @@
 /** Downloads a snapshot from an admin server. */
 import { reasonOf } from '@quorate/data-tools/reporting'
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { startProgress } from '../terminal/progress.ts'
 import {
   addressAdvice,

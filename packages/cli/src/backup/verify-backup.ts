@@ -1,10 +1,13 @@
 /** Verifies a backup file, with a progress line on a terminal. */
-import { backupPorts, showLoad } from '@quorate/data-tools/files'
-import { type BackupSummary, loadAtOnce, readBackup } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
-import { freeMemoryBytes, memoryBudgetOf, structureBytesOf } from '@quorate/server/internal'
-import { SnapshotCheck } from '@quorate/tree'
+import { backupPorts } from '@quorate/data-tools/files/checkpoint-source'
+import { showLoad } from '@quorate/data-tools/files/tool-disk'
+import { type BackupSummary, readBackup } from '@quorate/log/backup/read-backup'
+import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { memoryBudgetOf, structureBytesOf } from '@quorate/server/memory/memory-budget'
+import { freeMemoryBytes } from '@quorate/server/memory/memory-limit'
+import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
 import { startProgress } from '../terminal/progress.ts'
 
 /**

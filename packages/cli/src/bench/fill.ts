@@ -1,5 +1,5 @@
 /** Creates or deletes each node once, as fast as the server allows. */
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { withProgress } from '../terminal/polled-progress.ts'
 import { EachKey, type KeyedRequest, KeySpace, makeParents } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'

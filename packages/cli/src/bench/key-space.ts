@@ -2,17 +2,16 @@
  * The numbered nodes of a load: `/bench-<value size>/d0012/n345`. Each parent has up to 1,000 children. All paths are equally long, so a
  * request is encoded once and only its digits are patched.
  */
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   createRequest,
-  ErrorCode,
   getDataResponse,
-  OpCode,
-  openAcl,
   pathVersionRequest,
   pathWatchRequest,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { withProgress } from '../terminal/polled-progress.ts'
 import { runPipeline, type RequestSource } from './pipeline.ts'
 import { type Address, encodeRequest, RawSession } from './raw-session.ts'

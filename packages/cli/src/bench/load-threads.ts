@@ -1,6 +1,6 @@
 /** Spreads a load over worker threads, for machines where one event loop cannot keep the server busy. */
 import { Worker } from 'node:worker_threads'
-import { entryUrl } from '@quorate/protocol/internal'
+import { entryUrl } from '@quorate/protocol/platform/entry-point'
 import { type LoadOptions, runLoad } from './load.ts'
 import type { Measured } from './report.ts'
 

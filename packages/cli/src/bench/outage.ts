@@ -9,12 +9,12 @@
  */
 import {
   getDataResponse,
-  OpCode,
   pathRecord,
   pathWatchRequest,
   setDataRequest,
   statResponse,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { RecordableHistogram } from 'node:perf_hooks'
 import { setTimeout as delay } from 'node:timers/promises'
 import { withTimedProgress } from '../terminal/polled-progress.ts'

@@ -1,5 +1,6 @@
 /** Pings every few milliseconds on one idle session. The longest round trips show how long the server stalled. */
-import { OpCode, Xid, writeInt32 } from '@quorate/protocol'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { writeInt32 } from '@quorate/protocol/jute/bytes'
 import type { BenchOptions } from './bench-options.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { encodeRequest, RawSession } from './raw-session.ts'

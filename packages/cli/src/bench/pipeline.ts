@@ -5,14 +5,10 @@
  * 2. The zxids of replies never decrease.
  * 3. A reply with an error ends the run, unless the error was declared harmless.
  */
-import {
-  errorName,
-  readInt32,
-  readLong,
-  replyHeaderLength,
-  writeInt32,
-  Xid,
-} from '@quorate/protocol'
+import { replyHeaderLength } from '@quorate/protocol/client/connect-records'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { readInt32, readLong, writeInt32 } from '@quorate/protocol/jute/bytes'
 import type { FrameReceiver, RawSession } from './raw-session.ts'
 
 /** Produces requests one at a time. */

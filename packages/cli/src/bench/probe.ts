@@ -1,6 +1,7 @@
 /** Waits until a server accepts a session and answers a read. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { getDataResponse, OpCode, pathWatchRequest } from '@quorate/protocol'
+import { getDataResponse, pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { BenchOptions } from './bench-options.ts'
 import { encodeRequest, RawSession, within } from './raw-session.ts'
 

@@ -4,23 +4,20 @@
  */
 import { connect, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { connectTls } from '@quorate/client/internal-tls'
+import { connectTls } from '@quorate/client/node/certificates/second-verification'
+import { authPacket, saslToken } from '@quorate/protocol/client/client-records'
 import {
-  authPacket,
-  type Codec,
   connectRequest,
   connectResponse,
-  errorName,
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  readInt32,
   replyHeaderLength,
-  saslToken,
-  type SessionId,
-  writeInt32,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import type { Codec } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ConnectionSecurity, LoadedTls } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 

@@ -1,6 +1,6 @@
 /** What a run costs: CPU of the servers, of this process and of everything else, and the servers' memory and disk writes. */
 import { readFileSync } from 'node:fs'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
 /** Cumulative counters since the machine or process started. The difference of two samples is a {@link Usage}. */
 export interface UsageSample {

@@ -11,7 +11,7 @@ import { randomBytes, X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join, resolve } from 'node:path'
-import { DevelopmentCa, type IssueOptions } from '@quorate/server'
+import { DevelopmentCa, type IssueOptions } from '@quorate/security/development-ca'
 import { CertificateError } from './certificate-error.ts'
 
 export const trustStoreName = 'ca.pem'

@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/data-tools/reporting'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 /** Why `quorate certificates` or `quorate ensemble --tls` cannot write certificates. */
 export type CertificateErrorCode =

@@ -1,6 +1,6 @@
 /** `quorate certificates`: writes a CA, key stores for servers and clients, and the zoo.cfg lines that use them. */
 import { isIPv6 } from 'node:net'
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { type CertificateArguments, certificatesSyntax } from './certificate-arguments.ts'
 import {

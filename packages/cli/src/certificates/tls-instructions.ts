@@ -1,6 +1,6 @@
 /** The zoo.cfg lines and the shell command that use the files of a certificate directory. */
 import { join } from 'node:path'
-import { shellWord } from '@quorate/log/internal'
+import { shellWord } from '@quorate/log/tools/printable-text'
 import { keyStoreName, trustStoreName } from './certificate-directory.ts'
 
 /** Turns on TLS between peers, if there are any, and sets the stores. The caller adds `secureClientPort`. */

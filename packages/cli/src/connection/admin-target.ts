@@ -1,6 +1,6 @@
 /** The options with which a command reaches an admin server. */
 import { parseConnectString } from '@quorate/client'
-import type { HostPort } from '@quorate/protocol'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type { Given, Values } from '../arguments/syntax.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { type AdminAddress, findAdminServers } from './admin-discovery.ts'

@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/data-tools/reporting'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 /** Why a command cannot use its login or TLS options. */
 export type ConnectionOptionErrorCode =

@@ -16,7 +16,7 @@ export async function loadConnectionSecurity(
 ): Promise<ConnectionSecurity> {
   const hasJvmFlags = Boolean(environment['CLIENT_JVMFLAGS'] || environment['JVMFLAGS'])
   if (Object.keys(flags).length === 0 && !hasJvmFlags) return {}
-  const { ConfigError } = await import('@quorate/server')
+  const { ConfigError } = await import('@quorate/config/problems/config-problem')
   const { SecuritySources } = await import('./security-sources.ts')
   const { tlsOf } = await import('./tls-settings.ts')
   const { saslOf } = await import('./sasl-settings.ts')

@@ -1,13 +1,13 @@
 /** A command's SASL login, from its `--sasl` and `--kerberos` options or from the JAAS section that zkCli would use. */
+import { digestCredentialsOf } from '@quorate/security/sasl/digest-users'
 import {
-  digestCredentialsOf,
   type JaasModule,
-  type JaasSection,
   jaasSection,
+  type JaasSection,
   kerberosModuleOf,
   readJaasFile,
-} from '@quorate/server'
-import { applyKerberosSettings } from '@quorate/server/internal'
+} from '@quorate/security/sasl/jaas'
+import { applyKerberosSettings } from '@quorate/security/kerberos/client-settings'
 import { invalidOptions } from './connection-error.ts'
 import { hasFlag } from './connection-flags.ts'
 import type { SaslLogin } from './security-options.ts'

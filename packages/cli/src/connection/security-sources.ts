@@ -1,7 +1,10 @@
 /** The places that connection settings come from: options, environment variables and the properties of Apache's Java client. */
 import { readFileSync, statSync } from 'node:fs'
-import { decodeConfigText, parseJvmFlags, parseZooCfg } from '@quorate/server'
-import { describeStrayCharacters, passwordWarnings } from '@quorate/server/internal'
+import { decodeConfigText } from '@quorate/config/sources/config-text'
+import { parseJvmFlags } from '@quorate/config/sources/jvm-flags'
+import { parseZooCfg } from '@quorate/config/sources/zoo-cfg'
+import { describeStrayCharacters } from '@quorate/config/values/stray-characters'
+import { passwordWarnings } from '@quorate/server/secrets/password-warnings'
 import { invalidOptions, unusableFile } from './connection-error.ts'
 import type { ConnectionFlags } from './connection-flags.ts'
 import type { PasswordFile } from './security-options.ts'

@@ -2,10 +2,14 @@
  * Finds out which members answer at a client address. Behind a load balancer, each connection may reach another one, so an ID and a state
  * belong together only if they arrive in the same answer. See docs/adr/0042.
  */
-import { hostResolver } from '@quorate/client/internal'
-import type { HostPort } from '@quorate/protocol'
-import { askWord, type MemberProbe } from '@quorate/server'
-import { type AdminListing, parseAdminListing, parseSrvr } from '@quorate/server/internal'
+import { hostResolver } from '@quorate/client/node/host-resolver'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import {
+  askWord,
+  type MemberProbe,
+  parseSrvr,
+} from '@quorate/server/four-letter-words/probe-member'
+import { type AdminListing, parseAdminListing } from '@quorate/server/four-letter-words/admin-word'
 import type { LoadedTls } from './security-options.ts'
 import { tlsConnectOptions } from './tls-diagnosis.ts'
 

@@ -1,8 +1,9 @@
 /** Explains a connection that fails because of TLS. A server closes it without a reason, so this probes the server with and without TLS. */
 import { connect, type Socket } from 'node:net'
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls'
-import { connectTls, sniName } from '@quorate/client/internal-tls'
-import type { HostPort } from '@quorate/protocol'
+import { connectTls } from '@quorate/client/node/certificates/second-verification'
+import { sniName } from '@quorate/client/node/tls-transport'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type { LoadedTls } from './security-options.ts'
 
 interface Attempt {
@@ -76,7 +77,7 @@ async function diagnoseSecure(address: HostPort, tls: LoadedTls): Promise<string
   if (!/ALERT|CERT/.test(code) && (await attempt(connect(address))).isAnswered)
     return "does not use TLS. Connect to the server's secureClientPort, or remove the TLS options."
   if (error === undefined) return undefined
-  const { describeTlsError } = await import('@quorate/server')
+  const { describeTlsError } = await import('@quorate/security/tls/tls-errors')
   return `${handshakeFailure}: ${describeTlsError(error).replaceAll('this server', 'this client')}.`
 }
 

@@ -1,8 +1,10 @@
 /** A command's TLS settings, from its `--tls` options and the `zookeeper.ssl.*` properties. */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
-import { clientIdentityOf, identityOptions } from '@quorate/client/internal-tls'
-import { ConfigError, readTlsClientOptions, type TlsClientSettings } from '@quorate/server'
+import { clientIdentityOf } from '@quorate/client/node/certificates/client-credentials'
+import { identityOptions } from '@quorate/client/node/certificates/identities'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import { readTlsClientOptions, type TlsClientSettings } from '@quorate/security/tls/client-options'
 import { invalidOptions, unusableFile } from './connection-error.ts'
 import { hasFlag } from './connection-flags.ts'
 import type { LoadedTls } from './security-options.ts'

@@ -1,7 +1,9 @@
 /** The arguments of `quorate convert`. */
 import { resolve } from 'node:path'
-import { absoluteName, type ConversionRequest, type StorageRequest } from '@quorate/data-tools'
-import { shellWord } from '@quorate/log/internal'
+import type { ConversionRequest } from '@quorate/data-tools/convert/conversion-plan'
+import type { StorageRequest } from '@quorate/data-tools/convert/storage-conversion'
+import { absoluteName } from '@quorate/data-tools/files/data-directory'
+import { shellWord } from '@quorate/log/tools/printable-text'
 import { consensusOption } from '../arguments/consensus-option.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 

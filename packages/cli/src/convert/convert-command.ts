@@ -1,12 +1,9 @@
 /** `quorate convert`: changes the consensus engine of a stopped ensemble, or the storage mode of stopped servers. */
-import {
-  abortEngineConversion,
-  Conversion,
-  convertEngine,
-  ConvertError,
-  convertStorage,
-  reasonOf,
-} from '@quorate/data-tools'
+import { Conversion } from '@quorate/data-tools/convert/conversion'
+import { ConvertError } from '@quorate/data-tools/convert/convert-error'
+import { abortEngineConversion, convertEngine } from '@quorate/data-tools/convert/engine-conversion'
+import { convertStorage } from '@quorate/data-tools/convert/storage-conversion'
+import { reasonOf } from '@quorate/data-tools/reporting'
 import { type Command, defineCommand, type Failure } from '../arguments/command.ts'
 import { namedServers } from '../ensemble/named-servers.ts'
 import type { Messages } from '../terminal/messages.ts'

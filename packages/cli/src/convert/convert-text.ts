@@ -1,20 +1,17 @@
 /** What `quorate convert` prints: the plan, and then what has happened and what to do next. */
+import { replacedFolderName } from '@quorate/data-tools/commit/replica-files'
+import type { Conversion } from '@quorate/data-tools/convert/conversion'
+import type { GroupDecision, ServerReport } from '@quorate/data-tools/convert/conversion-files'
 import {
-  type Conversion,
   type ConversionRequest,
-  type GroupDecision,
   holds,
-  isMember,
-  replacedFolderName,
-  replicasOf,
-  rosterOf,
   rosterText,
-  type ServerReport,
   serversText,
-  storedClusterId,
-} from '@quorate/data-tools'
-import { formatZxid } from '@quorate/protocol'
-import { parseMembership } from '@quorate/server'
+} from '@quorate/data-tools/convert/conversion-plan'
+import { replicasOf } from '@quorate/data-tools/convert/group-plan'
+import { isMember, rosterOf, storedClusterId } from '@quorate/data-tools/convert/local-server'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 
 export function planLines(
   { plan, servers }: Conversion,

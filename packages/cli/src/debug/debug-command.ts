@@ -1,8 +1,8 @@
 /** `quorate debug`: one archive for a bug report. */
 import { gzipSync } from 'node:zlib'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import { printableText } from '@quorate/log'
-import { buildVersion } from '@quorate/server/internal'
+import { printableText } from '@quorate/log/tools/printable-text'
+import { buildVersion } from '@quorate/server/monitoring/server-version'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'

@@ -1,7 +1,7 @@
 /** Finds the members, also without a quorum, and collects their files. */
-import { ensembleSchema } from '@quorate/admin/contract'
-import { formatHostPort, type HostPort } from '@quorate/protocol'
-import { parseJson } from '@quorate/protocol/internal'
+import { ensembleSchema } from '@quorate/admin/v1/contract/ensemble'
+import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
+import { parseJson } from '@quorate/protocol/platform/json'
 import { hostOf } from '../maintenance/member-addresses.ts'
 import { addressesMax, type StatusArguments } from '../status/status-arguments.ts'
 import { statusOf } from '../status/status-command.ts'

@@ -1,9 +1,9 @@
 /** Collects one member's files. No source in this file returns node values, ACLs, users or a list of sessions. See docs/adr/0090. */
 import { reasonOf } from '@quorate/data-tools/reporting'
-import type { HostPort } from '@quorate/protocol'
-import { parseJson } from '@quorate/protocol/internal'
-import { askWord } from '@quorate/server'
-import { parseAdminListing } from '@quorate/server/internal'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import { parseJson } from '@quorate/protocol/platform/json'
+import { askWord } from '@quorate/server/four-letter-words/probe-member'
+import { parseAdminListing } from '@quorate/server/four-letter-words/admin-word'
 import { type AdminAddress, adminAddressOf } from '../connection/admin-discovery.ts'
 import { errorIn, readText, send } from '../connection/admin-request.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'

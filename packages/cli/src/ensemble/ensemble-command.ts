@@ -1,5 +1,5 @@
 /** `quorate ensemble`: runs several servers on this machine, each its own process, as one ensemble. */
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { observerCertificateName, ObserverSlots } from './autoscale/observer-slots.ts'
 import { EnsembleAdmin } from './ensemble-admin.ts'

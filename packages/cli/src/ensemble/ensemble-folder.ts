@@ -17,22 +17,22 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { parseJson, toolDisk } from '@quorate/data-tools/files'
-import { listSnapshots, rethrow, versionDirectory } from '@quorate/log'
-import {
-  blockingConfigurationDisk,
-  checkPartitioning,
-  checkStorage,
-  ConfigError,
-  DataLock,
-  FileMembershipStore,
-  makeDurableDirectory,
-  type MembershipFiles,
-  readConfigFile,
-  readDataEngine,
-  resolveConfig,
-  ServerError,
-} from '@quorate/server'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
+import { parseJson } from '@quorate/protocol/platform/json'
+import { listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import { rethrow } from '@quorate/log/disk/steps'
+import type { MembershipFiles } from '@quorate/config/membership/membership-files'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import { resolveConfig } from '@quorate/config/server-config'
+import { readConfigFile } from '@quorate/config/sources/config-text'
+import { makeDurableDirectory } from '@quorate/server/disk/durable-directory'
+import { ServerError } from '@quorate/server/lifecycle/server-error'
+import { blockingConfigurationDisk } from '@quorate/server/membership-store/configuration-disk'
+import { FileMembershipStore } from '@quorate/server/membership-store/file-membership-store'
+import { readDataEngine } from '@quorate/server/storage/data-engine'
+import { DataLock } from '@quorate/server/storage/data-lock'
+import { checkPartitioning } from '@quorate/server/storage/partition-check'
+import { checkStorage } from '@quorate/server/storage/tree-stores'
 import { EnsembleError } from './ensemble-error.ts'
 import {
   checkedPlan,

@@ -1,12 +1,9 @@
 /** The options of `quorate ensemble`. Undefined means the value stored in the folder, or the default for a new folder. */
-import { groupCountMax, UnitPatterns } from '@quorate/partition/settings'
-import {
-  type ConsensusName,
-  type ObserverRange,
-  parseObserverRange,
-  type StorageMode,
-  storageModes,
-} from '@quorate/server'
+import { groupCountMax } from '@quorate/partition/model/settings'
+import { UnitPatterns } from '@quorate/partition/model/unit-patterns'
+import { type StorageMode, storageModes } from '@quorate/config/keys/storage-keys'
+import { type ObserverRange, parseObserverRange } from '@quorate/config/scaling/autoscale-config'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { consensusOption } from '../arguments/consensus-option.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'

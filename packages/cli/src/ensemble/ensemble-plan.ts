@@ -4,7 +4,8 @@
  */
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
-import { type ConsensusName, consensusNames, type StorageMode } from '@quorate/server'
+import type { StorageMode } from '@quorate/config/keys/storage-keys'
+import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
 import { EnsembleError } from './ensemble-error.ts'
 import { memberTlsLines } from './ensemble-tls.ts'
 import { loopback } from './port-choice.ts'

@@ -1,7 +1,8 @@
 /** On the command line of a data tool, the directory of a `quorate ensemble` stands for all its servers. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { DirectoryError, type ServerList, ServerRuns } from '@quorate/data-tools'
+import { DirectoryError } from '@quorate/data-tools/files/data-directory'
+import { type ServerList, ServerRuns } from '@quorate/data-tools/servers/stopped-servers'
 import { EnsembleError } from './ensemble-error.ts'
 import { EnsembleFolder, planName } from './ensemble-folder.ts'
 import { editOwnZooCfg, planOf } from './ensemble-plan.ts'

@@ -1,7 +1,8 @@
 /** `quorate export`: writes a subtree as JSON. */
-import { counted, noProgress } from '@quorate/data-tools/reporting'
-import { exportSubtree } from '@quorate/data-tools/subtree'
-import { checkedPath } from '@quorate/protocol/internal'
+import { noProgress } from '@quorate/data-tools/reporting'
+import { counted } from '@quorate/protocol/platform/message-parts'
+import { exportSubtree } from '@quorate/data-tools/subtree/export-subtree'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import {

@@ -1,8 +1,8 @@
 /** An export file on the disk, which may be gzipped. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import type { Progress } from '@quorate/data-tools/reporting'
-import { ExportContent, invalidFile } from '@quorate/data-tools/subtree'
-import { nativeDecompressor } from '@quorate/server'
+import { ExportContent, invalidFile } from '@quorate/data-tools/subtree/export-content'
+import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
 
 const chunkBytes = 262_144
 

@@ -1,6 +1,6 @@
 /** The arguments of `quorate import`. */
-import { type Existing, existingChoices } from '@quorate/data-tools/subtree'
-import { checkedPath } from '@quorate/protocol/internal'
+import { type Existing, existingChoices } from '@quorate/data-tools/subtree/subtree-writer'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { checkInputName } from '../backup/piped-input.ts'
 import { aclOption } from '../connection/acl-option.ts'

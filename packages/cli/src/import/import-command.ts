@@ -1,5 +1,5 @@
 /** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
-import { SubtreeImport } from '@quorate/data-tools/subtree'
+import { SubtreeImport } from '@quorate/data-tools/subtree/subtree-import'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { withInputFile } from '../backup/piped-input.ts'
 import { withSession } from '../connection/tool-session.ts'

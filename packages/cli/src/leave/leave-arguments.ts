@@ -1,5 +1,5 @@
 /** The command line of `quorate leave`. */
-import type { HostPort } from '@quorate/protocol'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'

@@ -1,17 +1,17 @@
 /** `quorate leave`: removes a member from its ensemble. */
-import { JoinError, leaveCluster, type LeaveResult } from '@quorate/cluster'
+import { JoinError } from '@quorate/cluster/join/join-error'
+import { leaveCluster, type LeaveResult } from '@quorate/cluster/join/leave'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import { resolveConfig } from '@quorate/config/server-config'
+import { readConfigFile } from '@quorate/config/sources/config-text'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import {
-  ConfigError,
-  ExitCode,
   type LeaveTarget,
-  type Membership,
   openJoinEndpoint,
   openLeaveTarget,
-  readConfigFile,
-  resolveConfig,
-  ServerError,
-} from '@quorate/server'
-import { labelsIn } from '@quorate/server/internal'
+} from '@quorate/server/join/open-leave'
+import { ExitCode, ServerError } from '@quorate/server/lifecycle/server-error'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { UsageError } from '../arguments/usage-error.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'

@@ -1,6 +1,7 @@
 /** The arguments of `quorate log`. */
-import { namesDirectory } from '@quorate/data-tools/files'
-import { pathProblem, type Zxid } from '@quorate/protocol'
+import { namesDirectory } from '@quorate/data-tools/files/data-directory'
+import { pathProblem } from '@quorate/protocol/client/path'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
 import type { LogFilter } from './log-filter.ts'

@@ -1,8 +1,9 @@
 /** `quorate log`: lists, verifies and truncates transaction log files. */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
-import { filesNamed } from '@quorate/data-tools/files'
-import { partitionGuardName, printableJson, printableText } from '@quorate/log'
+import { filesNamed } from '@quorate/data-tools/files/data-files'
+import { partitionGuardName } from '@quorate/log/disk/data-directories'
+import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { inspectFiles } from '../terminal/inspect-files.ts'
 import type { TextOutput } from '../terminal/text-output.ts'

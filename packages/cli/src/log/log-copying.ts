@@ -6,11 +6,12 @@
  */
 import { existsSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { toolDisk } from '@quorate/data-tools/files'
-import { chopLog, type LogCopy, recoverLog, rethrow } from '@quorate/log'
-import { replyOf } from '@quorate/log/internal'
-import { formatZxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { chopLog, type LogCopy, recoverLog } from '@quorate/log/tools/log-tools'
+import { replyOf } from '@quorate/log/disk/background'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
 import type { LogArguments } from './log-arguments.ts'
 
 /** @throws Error when the destination exists or the copy fails; no partial copy is left */

@@ -1,5 +1,7 @@
 /** Selects the transactions that `quorate log` prints. */
-import { decode, OpCode, txn, type TxnBody } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
 
 export interface LogFilter {
   /** The root of a subtree. */

@@ -1,7 +1,10 @@
 /** Prints a log file as text or JSON lines, or only verifies it. */
-import { formatTime } from '@quorate/data-tools/reporting'
-import { describeTxn, printableJson, printableText, txnToJson } from '@quorate/log'
-import { decode, txn, type Zxid } from '@quorate/protocol'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
+import { describeTxn, txnToJson } from '@quorate/log/tools/describe-txn'
+import { printableJson, printableText } from '@quorate/log/tools/printable-text'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { TextOutput } from '../terminal/text-output.ts'
 import { isSelected, type LogFilter } from './log-filter.ts'
 import { type LogScan, scanLog } from './log-scan.ts'

@@ -1,8 +1,13 @@
 /** Reads one log file and passes its transactions to a visitor. Checksums are always verified. */
-import { hasGrown, toolDisk } from '@quorate/data-tools/files'
-import { LogError, LogFileReader, type LogHeader, type LogTail } from '@quorate/log'
-import { JuteError, type Zxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
+import { hasGrown } from '@quorate/data-tools/files/pinned-disk'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
+import { LogError } from '@quorate/log/log-error'
+import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
+import type { LogHeader } from '@quorate/log/txn-log/log-format'
+import type { LogTail } from '@quorate/log/txn-log/torn-tail'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
 
 export interface LogVisitor {
   header?(header: LogHeader): void

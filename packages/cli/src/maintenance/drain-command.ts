@@ -1,9 +1,9 @@
 /** `quorate drain`: prepares a server for a stop, or returns it to service. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Drain } from '@quorate/admin/contract'
-import { counted } from '@quorate/data-tools/reporting'
-import { formatHostPort } from '@quorate/protocol'
-import { shellWord } from '@quorate/log/internal'
+import type { Drain } from '@quorate/admin/v1/contract/maintenance'
+import { counted } from '@quorate/protocol/platform/message-parts'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
+import { shellWord } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'

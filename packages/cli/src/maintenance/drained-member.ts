@@ -4,9 +4,9 @@
  */
 import { Agent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
-import type { Drain } from '@quorate/admin/contract'
+import type { Drain } from '@quorate/admin/v1/contract/maintenance'
 import { parseConnectString } from '@quorate/client'
-import { formatHostPort } from '@quorate/protocol'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import type { Failure } from '../arguments/command.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'

@@ -1,5 +1,5 @@
 /** The requests of `quorate transfer-leader`, `quorate drain` and `quorate reload`. */
-import type { MaintenanceErrorCode } from '@quorate/server'
+import type { MaintenanceErrorCode } from '@quorate/server/features/maintenance/maintenance-error'
 import {
   addressAdvice,
   type AdminRequest,

@@ -1,7 +1,7 @@
 /** Translates between the IDs of members and their hosts. */
 import { isIPv6 } from 'node:net'
-import type { Ensemble } from '@quorate/admin/contract'
-import { serverLabel } from '@quorate/server/internal'
+import type { Ensemble } from '@quorate/admin/v1/contract/ensemble'
+import { serverLabel } from '@quorate/consensus/quorum/server-label'
 import { UsageError } from '../arguments/usage-error.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
 import { askForMaintenance } from './maintenance-request.ts'

@@ -1,6 +1,6 @@
 /** `quorate transfer-leader`: makes another voter the leader. */
-import type { Transfer } from '@quorate/admin/contract'
-import { serverLabel } from '@quorate/server/internal'
+import type { Transfer } from '@quorate/admin/v1/contract/maintenance'
+import { serverLabel } from '@quorate/consensus/quorum/server-label'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'

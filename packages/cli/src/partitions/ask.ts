@@ -1,7 +1,7 @@
 /** Sends the requests of `quorate partitions`, and turns refusals into errors. */
 import { ZooKeeperError } from '@quorate/client'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import type { AdminCalls, AdminReply } from '@quorate/partition'
+import type { AdminCalls, AdminReply } from '@quorate/partition/admin/admin-messages'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import type { Client } from '../connection/tool-session.ts'
 

@@ -1,8 +1,12 @@
 /** `quorate partitions list`. */
-import { printableText } from '@quorate/log'
-import type { GroupSummary, PartitionOverview, UnitSummary } from '@quorate/partition'
-import { parseMembership } from '@quorate/server'
-import { labelsIn } from '@quorate/server/internal'
+import { printableText } from '@quorate/log/tools/printable-text'
+import type {
+  GroupSummary,
+  PartitionOverview,
+  UnitSummary,
+} from '@quorate/partition/admin/admin-messages'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'

@@ -1,7 +1,7 @@
 /** `quorate partitions move`. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { UnitPlace } from '@quorate/partition'
-import { checkedPath } from '@quorate/protocol/internal'
+import type { UnitPlace } from '@quorate/partition/admin/admin-messages'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'

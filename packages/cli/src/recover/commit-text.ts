@@ -1,13 +1,11 @@
 /** Describes what `quorate recover --commit` did, and the remaining manual steps. */
 import { join } from 'node:path'
-import {
-  backupFolder,
-  membershipCopyPath,
-  type RecoveryPlan,
-  type Survivor,
-} from '@quorate/data-tools'
-import { formatZxid } from '@quorate/protocol'
-import { labelsIn, membershipFileName } from '@quorate/server/internal'
+import { backupFolder, membershipCopyPath } from '@quorate/data-tools/recover/commit-record'
+import type { RecoveryPlan } from '@quorate/data-tools/recover/recovery-plan'
+import type { Survivor } from '@quorate/data-tools/recover/survivor'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import { membershipFileName } from '@quorate/config/membership/membership-files'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import { fencingLines } from './fencing-text.ts'
 import { membershipToJson } from './plan-json.ts'
 

@@ -6,8 +6,9 @@
  * the old membership whose servers never reach a survivor or do not adopt memberships. With Raft and Paxos, the survivors have a new
  * consensus ID, so they refuse a returning server instead.
  */
-import { hasJoined, isReconfigEnabled, type RecoveryPlan } from '@quorate/data-tools'
-import { labelsIn } from '@quorate/server/internal'
+import { hasJoined, isReconfigEnabled } from '@quorate/data-tools/recover/plan-report'
+import type { RecoveryPlan } from '@quorate/data-tools/recover/recovery-plan'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
 
 export function fencingLines(
   plan: RecoveryPlan,

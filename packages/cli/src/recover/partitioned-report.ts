@@ -3,12 +3,12 @@ import {
   type GroupPlan,
   isLost,
   type PartitionedPlan,
-  reportOf,
-  survivorArguments,
-} from '@quorate/data-tools'
-import { printableJson } from '@quorate/log'
-import { rootGroup } from '@quorate/partition'
-import { groupName, type UnitRepair } from '@quorate/partition/internal'
+} from '@quorate/data-tools/recover/partitioned/partitioned-plan'
+import { reportOf, survivorArguments } from '@quorate/data-tools/recover/plan-report'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import { rootGroup } from '@quorate/partition/model/records'
+import type { UnitRepair } from '@quorate/partition/recovery/repair-plan'
+import { groupName } from '@quorate/partition/restore/restore-errors'
 import { commitToJson, startLines } from './commit-text.ts'
 import { fencingLines } from './fencing-text.ts'
 import { planToJson } from './plan-json.ts'

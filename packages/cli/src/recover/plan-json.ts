@@ -1,13 +1,10 @@
 /** The plan as one JSON object, with zxids as hexadecimal strings. */
-import { hex } from '@quorate/client/internal'
-import {
-  epochGap,
-  isReconfigEnabled,
-  type PlanReport,
-  type Survivor,
-  type UniqueTransactions,
-} from '@quorate/data-tools'
-import type { Membership } from '@quorate/server'
+import { hex } from '@quorate/client/node/json-fields'
+import { isReconfigEnabled, type PlanReport } from '@quorate/data-tools/recover/plan-report'
+import { epochGap } from '@quorate/data-tools/recover/recovery-plan'
+import type { Survivor } from '@quorate/data-tools/recover/survivor'
+import type { UniqueTransactions } from '@quorate/data-tools/recover/unique-transactions'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 
 export function planToJson(plan: PlanReport): Readonly<Record<string, unknown>> {
   return {

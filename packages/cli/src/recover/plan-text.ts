@@ -1,19 +1,20 @@
 /** The plan as text: what survived, what may be lost, what a commit would do, and how to handle the lost servers. */
-import { hex } from '@quorate/client/internal'
+import { hex } from '@quorate/client/node/json-fields'
+import { hasSameHistory } from '@quorate/data-tools/recover/new-membership'
 import {
-  epochGap,
-  formatTime,
   hasJoined,
-  hasSameHistory,
   type PlanReport,
-  type Survivor,
   survivorArguments,
-  type UniqueTransactions,
-} from '@quorate/data-tools'
-import { printableJson } from '@quorate/log'
-import { formatZxid } from '@quorate/protocol'
-import type { Member, Membership } from '@quorate/server'
-import { labelsIn, serverLabel, shownAddressOf } from '@quorate/server/internal'
+} from '@quorate/data-tools/recover/plan-report'
+import { epochGap } from '@quorate/data-tools/recover/recovery-plan'
+import type { Survivor } from '@quorate/data-tools/recover/survivor'
+import type { UniqueTransactions } from '@quorate/data-tools/recover/unique-transactions'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { labelsIn, serverLabel, shownAddressOf } from '@quorate/consensus/quorum/server-label'
 import { fencingLines } from './fencing-text.ts'
 
 export function planLines(plan: PlanReport): readonly string[] {

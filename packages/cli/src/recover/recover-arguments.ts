@@ -1,5 +1,6 @@
 /** The arguments of `quorate recover`. */
-import type { RecoveryRequest, SurvivorName } from '@quorate/data-tools'
+import type { RecoveryRequest } from '@quorate/data-tools/recover/recover-servers'
+import type { SurvivorName } from '@quorate/data-tools/recover/survivor'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 
 export interface RecoverArguments extends RecoveryRequest {

@@ -1,6 +1,7 @@
 /** `quorate recover`: plans and performs the recovery of an ensemble that has lost a majority of its voters. */
-import { recoverServers, type Recovery, reportOf } from '@quorate/data-tools'
-import { printableJson } from '@quorate/log'
+import { reportOf } from '@quorate/data-tools/recover/plan-report'
+import { recoverServers, type Recovery } from '@quorate/data-tools/recover/recover-servers'
+import { printableJson } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand, type Failure } from '../arguments/command.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
 import { commitLines, commitToJson } from './commit-text.ts'

@@ -1,7 +1,7 @@
 /** The arguments of `quorate restore`. */
 import { existsSync } from 'node:fs'
-import type { RestoreRequest } from '@quorate/data-tools'
-import { isBucketUrl } from '@quorate/server/internal'
+import type { RestoreRequest } from '@quorate/data-tools/restore/restoration'
+import { isBucketUrl } from '@quorate/config/storage/bucket-url'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
 import { whole } from '../arguments/values.ts'

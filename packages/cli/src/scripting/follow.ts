@@ -1,7 +1,7 @@
 /** Follows a watch for as long as a command runs, across lost connections and expired sessions. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type WatchedChange, ZooKeeperError } from '@quorate/client'
-import { unless } from '@quorate/client/internal-core'
+import { unless } from '@quorate/client/zookeeper-error'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 

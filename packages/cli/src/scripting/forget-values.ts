@@ -1,11 +1,12 @@
 /** `quorate history --forget`: has the servers forget a subtree's earlier values, and says what that covers and where copies remain. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ZooKeeperError } from '@quorate/client'
-import { askToForget, hex } from '@quorate/client/internal'
-import { hasCode } from '@quorate/client/internal-core'
-import { formatTime } from '@quorate/data-tools/reporting'
-import { printableJson } from '@quorate/log'
-import type { ForgetReply } from '@quorate/protocol'
+import { askToForget } from '@quorate/client/changes/undo-calls'
+import { hex } from '@quorate/client/node/json-fields'
+import { hasCode } from '@quorate/client/zookeeper-error'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import type { ForgetReply } from '@quorate/protocol/client/subtree-records'
 import type { Client } from '../connection/tool-session.ts'
 import { confirm, isAttended } from '../terminal/confirmation.ts'
 import type { Messages } from '../terminal/messages.ts'
@@ -56,7 +57,8 @@ export async function forget(
 
 /** False only if neither the node nor its history shows a descendant. */
 async function mayAffectOthers(zk: Client, path: string): Promise<boolean> {
-  const { HistoryPages, UndoError } = await import('@quorate/data-tools/undo')
+  const { HistoryPages } = await import('@quorate/data-tools/undo/history-pages')
+  const { UndoError } = await import('@quorate/data-tools/undo/undo-error')
   try {
     const stat = await zk.exists(path)
     if (stat !== null && (stat.numChildren > 0 || stat.cversion !== 0)) return true

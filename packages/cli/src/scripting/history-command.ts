@@ -1,8 +1,8 @@
 /** `quorate history`: lists the retained changes of a node, or puts an earlier value back. */
 import { isUtf8 } from 'node:buffer'
-import { hex, historyFields } from '@quorate/client/internal'
-import type { UndoRequest } from '@quorate/data-tools/undo'
-import { printableJson } from '@quorate/log'
+import { hex, historyFields } from '@quorate/client/node/json-fields'
+import type { UndoRequest } from '@quorate/data-tools/undo/undo-request'
+import { printableJson } from '@quorate/log/tools/printable-text'
 import type { Command } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'

@@ -1,8 +1,16 @@
 /** `quorate history --restore`: puts an earlier value of one node back. */
 import type { Acl, HistoryEntry, NodeHistory, Stat, ZooKeeperError, Zxid } from '@quorate/client'
-import { hex, statFields } from '@quorate/client/internal'
-import { printableJson } from '@quorate/log'
-import { juteMaxBufferDefault } from '@quorate/protocol'
+import { hex, statFields } from '@quorate/client/node/json-fields'
+import { higherOf, isAbove, versionAfter } from '@quorate/data-tools/undo/node-states'
+import {
+  createAtVersion,
+  olderLeader,
+  setAtVersion,
+  versionRisk,
+  withOlderLeader,
+} from '@quorate/data-tools/undo/node-versions'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import { juteMaxBufferDefault } from '@quorate/protocol/jute/jute-reader'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
@@ -53,15 +61,14 @@ async function overwrite(
   { entry, stats }: Found,
   warn: Messages['warn'],
 ): Promise<Stat> {
-  const undo = await import('@quorate/data-tools/undo')
-  const wanted = undo.versionAfter(entry.stat!, stats.reduce(undo.higherOf))
+  const wanted = versionAfter(entry.stat!, stats.reduce(higherOf))
   const data = entry.value!
   const limits = { chroot, requestBytesMax: juteMaxBufferDefault }
-  if (stats.length > 1 && undo.isAbove(wanted, (version + 1) | 0)) {
-    const stat = await undo.setAtVersion(zk, { path, data, version }, wanted, limits)
+  if (stats.length > 1 && isAbove(wanted, (version + 1) | 0)) {
+    const stat = await setAtVersion(zk, { path, data, version }, wanted, limits)
     if (stat !== undefined) return stat
     warn(
-      `${path} cannot get version ${wanted}. That needs ADMIN, and a leader newer than Quorate 0.7.0. ${undo.versionRisk}`,
+      `${path} cannot get version ${wanted}. That needs ADMIN, and a leader newer than Quorate 0.7.0. ${versionRisk}`,
     )
   }
   return await zk.set(path, data, { version })
@@ -83,19 +90,18 @@ async function recreate(
     const message = `${path} does not exist. To create it with this value, add --acl ACL. ${aclAdvice}`
     throw new ScriptError('NoNode', message)
   }
-  const undo = await import('@quorate/data-tools/undo')
   const value = entry.value!
   // A longer value shows that the servers have a higher limit.
   const isLonger = (value?.length ?? 0) > juteMaxBufferDefault
   const limits = { chroot, requestBytesMax: isLonger ? 2 * value.length : juteMaxBufferDefault }
-  let version = undo.versionAfter(entry.stat!, stats.reduce(undo.higherOf))
-  if (version !== 0 && (await undo.withOlderLeader(zk, [path], limits)).length > 0) {
-    warn(`${path} cannot get version ${version}, because ${undo.olderLeader}. ${undo.versionRisk}`)
+  let version = versionAfter(entry.stat!, stats.reduce(higherOf))
+  if (version !== 0 && (await withOlderLeader(zk, [path], limits)).length > 0) {
+    warn(`${path} cannot get version ${version}, because ${olderLeader}. ${versionRisk}`)
     version = 0
   }
   try {
     const node = { path, value, acl, kind: undefined, version }
-    return await written(undo.createAtVersion(zk, node, limits))
+    return await written(createAtVersion(zk, node, limits))
   } catch (cause) {
     const { code } = cause as ZooKeeperError
     if (code === 'NoNode')

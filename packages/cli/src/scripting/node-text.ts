@@ -1,6 +1,6 @@
 /** Values and paths as the commands for scripts print them. */
 import { isUtf8 } from 'node:buffer'
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { dataText, hexDump } from '../shell/data-text.ts'
 
 /** A value without its final line end. Text keeps its lines, tabs and backslashes, and anything else becomes a hex dump. */

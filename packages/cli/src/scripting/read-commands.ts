@@ -1,7 +1,7 @@
 /** `quorate get`, `ls` and `stat`. Each run has a new session, so only a linearizable read is sure to see the previous run's write. */
 import { ZooKeeperError } from '@quorate/client'
-import { dataFields, statFields } from '@quorate/client/internal'
-import { printableJson } from '@quorate/log'
+import { dataFields, statFields } from '@quorate/client/node/json-fields'
+import { printableJson } from '@quorate/log/tools/printable-text'
 import type { Command } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { sortedChildren } from '../shell/commands/reading.ts'

@@ -1,6 +1,6 @@
 /** What the commands for scripts share: their arguments, their session and the wording of the client's errors. */
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
-import { checkedPath } from '@quorate/protocol/internal'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { timeoutText } from '../arguments/duration.ts'
 import type { Syntax } from '../arguments/syntax.ts'

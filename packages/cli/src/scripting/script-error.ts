@@ -1,6 +1,6 @@
 /** The failures of the commands for scripts, and their exit codes. */
 import type { ZooKeeperErrorCode } from '@quorate/client'
-import { CodedError } from '@quorate/data-tools/reporting'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 /** Why a command such as `quorate set` or `quorate lock` failed. It reports the codes of `ZooKeeperError` too. */
 export type ScriptErrorCode =

@@ -6,10 +6,10 @@ import {
   type Stat,
   type ZooKeeperError,
 } from '@quorate/client'
-import { statFields } from '@quorate/client/internal'
-import { unless } from '@quorate/client/internal-core'
-import { printableJson } from '@quorate/log'
-import { ttlMax } from '@quorate/protocol'
+import { statFields } from '@quorate/client/node/json-fields'
+import { unless } from '@quorate/client/zookeeper-error'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import { ttlMax } from '@quorate/protocol/client/create-mode'
 import type { Command } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { duration } from '../arguments/duration.ts'

@@ -1,26 +1,23 @@
 /** The output of `quorate server --check`. Producing it opens no port, takes no lock and writes no file. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { toolDisk } from '@quorate/data-tools/files'
-import { type Disk, printableText } from '@quorate/log'
-import {
-  checkDirectoryEngine,
-  checkPartitioning,
-  checkSecurity,
-  checkStorage,
-  type EffectiveSetting,
-  ExitCode,
-  missingDataWarnings,
-  type ResolvedConfig,
-  type ServerConfig,
-  ServerError,
-} from '@quorate/server'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
+import type { Disk } from '@quorate/log/disk/disk'
+import { printableText } from '@quorate/log/tools/printable-text'
+import type { ResolvedConfig, ServerConfig } from '@quorate/config/server-config'
+import type { EffectiveSetting } from '@quorate/config/settings/settings'
+import { ExitCode, ServerError } from '@quorate/server/lifecycle/server-error'
+import { checkSecurity } from '@quorate/server/lifecycle/server-security'
+import { checkDirectoryEngine } from '@quorate/server/storage/engine-check'
 import {
   checkDataPlace,
   damageWarnings,
-  isBucketUrl,
-  restoredZxidOf,
-} from '@quorate/server/internal'
+  missingDataWarnings,
+} from '@quorate/server/storage/missing-data'
+import { checkPartitioning } from '@quorate/server/storage/partition-check'
+import { checkStorage } from '@quorate/server/storage/tree-stores'
+import { isBucketUrl } from '@quorate/config/storage/bucket-url'
+import { restoredZxidOf } from '@quorate/server/storage/restored-data'
 import { explainFileError } from '../terminal/file-error.ts'
 import { dataSection } from './found-data.ts'
 

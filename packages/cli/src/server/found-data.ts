@@ -1,18 +1,19 @@
 /** Describes what the data directories contain, so that an operator notices a wrong path before the server starts empty. Only reads. */
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
-import { toolDisk } from '@quorate/data-tools/files'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
 import {
   type DataFile,
   listLogs,
   listSnapshots,
   partitionGuardName,
-  printableText,
   versionDirectory,
-} from '@quorate/log'
-import { ifReadable } from '@quorate/protocol/internal'
-import type { LogCode } from '@quorate/server'
-import type { ConfigNotice, Directories } from '@quorate/server/internal'
+} from '@quorate/log/disk/data-directories'
+import { printableText } from '@quorate/log/tools/printable-text'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { ConfigNotice } from '@quorate/config/problems/config-problem'
+import type { Directories } from '@quorate/server/storage/log-marker'
 import { realPathOf } from './service-directories.ts'
 
 /** The `Data` section of `quorate server --check`. */

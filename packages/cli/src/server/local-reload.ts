@@ -12,7 +12,11 @@ import { lchownSync, lstatSync, statSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { json } from 'node:stream/consumers'
-import { type ConfigReloader, failedReload, type ReloadOutcome } from '@quorate/server/internal'
+import {
+  type ConfigReloader,
+  failedReload,
+  type ReloadOutcome,
+} from '@quorate/server/lifecycle/config-reloader'
 
 const connectMsMax = 10_000
 /** Unlike /tmp, it is writable in a read-only container, and systemd's PrivateTmp does not hide it. */

@@ -1,6 +1,6 @@
 /** The command line of `quorate server`. Errors never repeat an argument's value, which may be a password. */
 import { existsSync } from 'node:fs'
-import type { ConfigSources } from '@quorate/server'
+import type { ConfigSources } from '@quorate/config/server-config'
 import { refuseGuess } from '../arguments/guesses.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 

@@ -1,28 +1,20 @@
 /** `quorate server`: runs one server in the foreground until it receives a stop signal, or checks its configuration. */
 import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
-import type { AdminOptions, RunningAdmin } from '@quorate/admin'
-import {
-  ConfigError,
-  ExitCode,
-  type LogCode,
-  readConfigFile,
-  type RunningServer,
-  type ServerConfig,
-  ServerError,
-  ServerLog,
-  startServer,
-  usesHttp,
-} from '@quorate/server'
-import {
-  buildVersion,
-  type ConfigNotice,
-  ConfigReader,
-  ConfigReloader,
-  prepareReload,
-  resolveState,
-  withServiceDefaults,
-} from '@quorate/server/internal'
+import type { AdminOptions, RunningAdmin } from '@quorate/admin/start-admin'
+import { ConfigError, type ConfigNotice } from '@quorate/config/problems/config-problem'
+import { resolveState, type ServerConfig, usesHttp } from '@quorate/config/server-config'
+import { readConfigFile } from '@quorate/config/sources/config-text'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { RunningServer } from '@quorate/server/lifecycle/running-server'
+import { ExitCode, ServerError } from '@quorate/server/lifecycle/server-error'
+import { startServer } from '@quorate/server/lifecycle/start-server'
+import { ServerLog } from '@quorate/server/logging/server-log'
+import { ConfigReader } from '@quorate/config/reload/config-reader'
+import { withServiceDefaults } from '@quorate/config/sources/service-defaults'
+import { prepareReload } from '@quorate/server/features/index'
+import { ConfigReloader } from '@quorate/server/lifecycle/config-reloader'
+import { buildVersion } from '@quorate/server/monitoring/server-version'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { type CheckReport, checkReport, warningLines } from './check-report.ts'
@@ -164,7 +156,7 @@ interface Running {
 async function start(options: AdminOptions): Promise<Running> {
   const { config, log, reloader } = options
   const admin = usesHttp(config)
-    ? await (await import('@quorate/admin')).startAdmin(options)
+    ? await (await import('@quorate/admin/start-admin')).startAdmin(options)
     : undefined
   try {
     const bound = config.admin && { ...config.admin, boundPort: admin?.port }

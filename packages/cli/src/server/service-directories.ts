@@ -4,9 +4,11 @@
  */
 import { readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { printableText } from '@quorate/log'
-import { ConfigError, type LogCode, type ServerConfig } from '@quorate/server'
-import { type ConfigNotice, isBucketUrl } from '@quorate/server/internal'
+import { printableText } from '@quorate/log/tools/printable-text'
+import { ConfigError, type ConfigNotice } from '@quorate/config/problems/config-problem'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { isBucketUrl } from '@quorate/config/storage/bucket-url'
 
 export interface ServiceView {
   /** The text of /proc/self/mountinfo. */

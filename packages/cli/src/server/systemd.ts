@@ -1,8 +1,9 @@
 /** What a server tells systemd, and how it recognises the journal. */
 import { fstatSync } from 'node:fs'
-import { printableText } from '@quorate/log'
-import type { LogCode, LogSink } from '@quorate/server'
-import { loadLibc } from '@quorate/server/internal'
+import { printableText } from '@quorate/log/tools/printable-text'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogSink } from '@quorate/server/logging/server-log'
+import { loadLibc } from '@quorate/server/platform/libc'
 
 const afUnix = 1
 const sockDgram = 2

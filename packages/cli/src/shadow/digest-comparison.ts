@@ -5,18 +5,14 @@
  * is reported, and only if none of its nodes is already suspect.
  */
 import { posix } from 'node:path'
-import {
-  epochOf,
-  formatZxid,
-  OpCode,
-  opName,
-  readInt32,
-  txnHeaderLength,
-  type Zxid,
-} from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
-import { absent, Tree } from '@quorate/tree'
-import { NodeDigester } from '@quorate/tree/internal'
+import { OpCode, opName } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { absent } from '@quorate/tree/store/node-store'
+import { Tree } from '@quorate/tree/tree'
+import { NodeDigester } from '@quorate/tree/store/node-digest'
 import type { Observations } from './observations.ts'
 
 /** Beyond this, a node may be reported again under the path of a child. */

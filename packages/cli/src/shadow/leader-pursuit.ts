@@ -6,8 +6,9 @@
  * 3. A synchronisation that fails counts even if the leader has changed, because sending the snapshot may have caused that.
  */
 import { reasonOf } from '@quorate/data-tools/reporting'
-import { formatHostPort, formatZxid } from '@quorate/protocol'
-import type { ShadowReplica } from '@quorate/server/internal-tools'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import type { ShadowReplica } from '@quorate/server/shadow-replica'
 import type { Leader, LeaderSearch } from './leader-search.ts'
 import type { Observations } from './observations.ts'
 import { pause } from './pause.ts'

@@ -1,12 +1,8 @@
 /** Finds the leader and its quorum port as `quorate status` does: through the client ports, and never through an election. */
-import {
-  epochOf,
-  formatHostPort,
-  type HostPort,
-  isWildcardHost,
-  type Zxid,
-} from '@quorate/protocol'
-import { type Member, probeMember, type ServingMember } from '@quorate/server'
+import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol/peer/host-port'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { probeMember, type ServingMember } from '@quorate/server/four-letter-words/probe-member'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 import { type Client, withSession } from '../connection/tool-session.ts'

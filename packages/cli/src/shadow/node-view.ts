@@ -1,15 +1,12 @@
 /** One node as three reads show it, and how the shadow's view compares with the ensemble's. */
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import {
-  type Acl,
-  JuteReader,
-  Perms,
-  type Stat,
-  stat as statCodec,
-  statLength,
-} from '@quorate/protocol'
-import { absent, maskDigests, type Tree } from '@quorate/tree'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { type Stat, stat as statCodec, statLength } from '@quorate/protocol/client/stat'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { maskDigests } from '@quorate/tree/acl/acl-check'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { Client } from '../connection/tool-session.ts'
 
 export type Part = 'data' | 'acl' | 'children'

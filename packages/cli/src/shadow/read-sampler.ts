@@ -5,9 +5,10 @@
  * It is compared only if both views agree, so a concurrent write causes no difference.
  */
 import { posix } from 'node:path'
-import { formatHostPort, formatZxid } from '@quorate/protocol'
-import type { ShadowReplica } from '@quorate/server/internal-tools'
-import type { Tree } from '@quorate/tree'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import type { ShadowReplica } from '@quorate/server/shadow-replica'
+import type { Tree } from '@quorate/tree/tree'
 import type { Client } from '../connection/tool-session.ts'
 import { pathsOf } from './digest-comparison.ts'
 import {

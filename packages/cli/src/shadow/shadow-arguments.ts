@@ -1,6 +1,6 @@
 /** The command line of `quorate shadow`. */
 import { resolve } from 'node:path'
-import type { HostPort } from '@quorate/protocol'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import { duration } from '../arguments/duration.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'

@@ -1,7 +1,7 @@
 /** `quorate shadow`: follows a live ensemble as an unlisted observer, and reports where Quorate differs from it (ADR 62). */
-import { printableJson } from '@quorate/log'
-import { ConfigError } from '@quorate/server'
-import { ShadowReplica } from '@quorate/server/internal-tools'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import { ShadowReplica } from '@quorate/server/shadow-replica'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { ignoreClosedOutput } from '../terminal/closed-output.ts'

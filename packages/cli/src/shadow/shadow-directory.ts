@@ -14,7 +14,7 @@ import {
 } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { DataLock } from '@quorate/server'
+import { DataLock } from '@quorate/server/storage/data-lock'
 import { ShadowError } from './shadow-error.ts'
 
 const markerName = 'quorate.shadow'

@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/data-tools/reporting'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 /** Why `quorate shadow` did not start, or ended early. */
 export type ShadowErrorCode =

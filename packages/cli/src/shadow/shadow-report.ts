@@ -1,5 +1,5 @@
 /** The report of `quorate shadow`. Its fields are those of `--json`. */
-import { counted } from '@quorate/data-tools/reporting'
+import { counted } from '@quorate/protocol/platform/message-parts'
 import { sizeText } from '../traffic/amounts.ts'
 import {
   type Difference,

@@ -1,8 +1,8 @@
 /** One run of a shadow: it connects the replica with the comparisons, and runs them side by side. */
-import { counted } from '@quorate/data-tools/reporting'
-import type { LogLine } from '@quorate/server'
-import type { ShadowReplica, ShadowReplicaOptions } from '@quorate/server/internal-tools'
-import type { Tree } from '@quorate/tree'
+import { counted } from '@quorate/protocol/platform/message-parts'
+import type { LogLine } from '@quorate/server/logging/server-log'
+import type { ShadowReplica, ShadowReplicaOptions } from '@quorate/server/shadow-replica'
+import type { Tree } from '@quorate/tree/tree'
 import type { Failure } from '../arguments/command.ts'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'

@@ -1,6 +1,7 @@
 /** Looks for nodes that need attention before a migration: once in the whole tree, and then among those that are written. */
-import type { ShadowReplica } from '@quorate/server/internal-tools'
-import { absent, type Tree } from '@quorate/tree'
+import type { ShadowReplica } from '@quorate/server/shadow-replica'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { Observations } from './observations.ts'
 
 const root = Buffer.from('/')

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import { entryUrl } from '@quorate/protocol/internal'
+import { entryUrl } from '@quorate/protocol/platform/entry-point'
 
 /**
  * @param resumed called when this process runs again after it was frozen for `silenceMsMax`

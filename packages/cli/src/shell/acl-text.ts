@@ -1,6 +1,6 @@
 /** ACLs as zkCli writes them: `scheme:id:cdrwa`, separated by commas. */
 import type { Acl } from '@quorate/client'
-import { permLetters, permsText } from '@quorate/client/internal'
+import { permLetters, permsText } from '@quorate/client/nodes/perms-text'
 import { CommandError } from './command-error.ts'
 
 /**

@@ -1,6 +1,6 @@
 /** Formats server errors as zkCli prints them. */
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { CommandError } from './command-error.ts'
 
 type Texts = Readonly<Partial<Record<ZooKeeperErrorCode, string>>>

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { devNull, homedir } from 'node:os'
 import { join } from 'node:path'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { mayContainSecret } from './secrets.ts'
 
 export const historySize = 1000

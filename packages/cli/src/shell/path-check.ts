@@ -1,5 +1,5 @@
 /** Validates paths before they are sent, with zkCli's messages (PathUtils.validatePath). */
-import { pathProblem as syntaxProblem } from '@quorate/protocol'
+import { pathProblem as syntaxProblem } from '@quorate/protocol/client/path'
 import { CommandError } from './command-error.ts'
 
 /** @throws CommandError for an invalid path */

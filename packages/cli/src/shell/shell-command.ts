@@ -1,5 +1,5 @@
 /** `quorate shell`: a command-line client with the commands and output of Apache ZooKeeper's zkCli. */
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import type { ShellOutput } from './command.ts'

@@ -1,6 +1,6 @@
 /** A Stat as zkCli prints it. */
 import type { Stat } from '@quorate/client'
-import { hex } from '@quorate/client/internal'
+import { hex } from '@quorate/client/node/json-fields'
 
 export function statLines(stat: Stat): readonly string[] {
   return [

@@ -1,12 +1,10 @@
 /** `quorate simulate`: runs a deterministic simulation of an ensemble, once for each seed. */
-import {
-  consensusNames,
-  faultNames,
-  faultsByName,
-  storageChoices,
-  workloadNames,
-} from '@quorate/simulator'
-import { printSeeds, type SeedRuns } from '@quorate/simulator/node'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import { faultNames, faultsByName } from '@quorate/simulator/run-request'
+import { storageChoices } from '@quorate/simulator/store/storage-choice'
+import { workloadNames } from '@quorate/simulator/workload/mixed-workload'
+import { printSeeds } from '@quorate/simulator/node/print-seeds'
+import type { SeedRuns } from '@quorate/simulator/node/seed-runs'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax, type Given, type Syntax } from '../arguments/syntax.ts'

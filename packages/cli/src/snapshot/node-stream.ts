@@ -1,15 +1,14 @@
 /** Streams the nodes of a snapshot one at a time, without building a tree in memory. */
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
-  decode,
-  openAcl,
-  type SessionId,
-  type StatPersisted,
   statPersisted,
+  type StatPersisted,
   statPersistedLength,
-} from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
-import type { TreeLoader } from '@quorate/tree'
+} from '@quorate/protocol/client/stat'
+import { decode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 
 export interface SnapshotNode {
   readonly path: string

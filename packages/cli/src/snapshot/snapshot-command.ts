@@ -1,6 +1,7 @@
 /** `quorate snapshot`: prints, verifies and summarises snapshot files. */
-import { filesNamed, SupersededCheckpoint } from '@quorate/data-tools/files'
-import { printableText } from '@quorate/log'
+import { SupersededCheckpoint } from '@quorate/data-tools/files/checkpoint-source'
+import { filesNamed } from '@quorate/data-tools/files/data-files'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { inspectFiles } from '../terminal/inspect-files.ts'
 import type { TextOutput } from '../terminal/text-output.ts'

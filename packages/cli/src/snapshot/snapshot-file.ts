@@ -1,13 +1,11 @@
 /** Reads a snapshot file with any name, so that a renamed backup can be inspected too. */
 import { basename } from 'node:path'
-import {
-  backupPorts,
-  readSnapshotOrCheckpoint,
-  showLoad,
-  toolDisk,
-} from '@quorate/data-tools/files'
-import { loadAtOnce, snapshotCopyAt, type SnapshotSections } from '@quorate/log'
-import type { TreeLoader } from '@quorate/tree'
+import { backupPorts, readSnapshotOrCheckpoint } from '@quorate/data-tools/files/checkpoint-source'
+import { showLoad, toolDisk } from '@quorate/data-tools/files/tool-disk'
+import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
+import { snapshotCopyAt } from '@quorate/log/snapshot/snapshot-copy'
+import type { SnapshotSections } from '@quorate/log/snapshot/snapshot-reader'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import { startProgress } from '../terminal/progress.ts'
 
 /**

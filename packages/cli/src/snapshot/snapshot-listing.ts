@@ -1,6 +1,7 @@
 /** Prints a snapshot or its subtree totals, as Apache ZooKeeper's SnapshotFormatter and SnapshotRecursiveSummary do or as JSON lines. */
-import { printableJson, printableText, zxidInName } from '@quorate/log'
-import { formatSessionId, formatZxid, type Zxid } from '@quorate/protocol'
+import { zxidInName } from '@quorate/log/snapshot/snapshot-copy'
+import { printableJson, printableText } from '@quorate/log/tools/printable-text'
+import { formatSessionId, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { cacheBySecond } from '../terminal/cache-by-second.ts'
 import { dateText } from '../shell/stat-text.ts'
 import type { TextOutput } from '../terminal/text-output.ts'

@@ -1,9 +1,11 @@
 /** Verifies the checksums of a snapshot, the structure of its tree, and its digest, with bounded memory. */
-import { type SnapshotSections, zxidInName } from '@quorate/log'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
-import { type DigestHalves, SnapshotCheck } from '@quorate/tree'
-import { formatDigest } from '@quorate/tree/internal'
+import { zxidInName } from '@quorate/log/snapshot/snapshot-copy'
+import type { SnapshotSections } from '@quorate/log/snapshot/snapshot-reader'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
+import type { DigestHalves } from '@quorate/tree/snapshot/snapshot-image'
+import { formatDigest } from '@quorate/tree/store/node-digest'
 import { readSnapshotFile } from './snapshot-file.ts'
 
 export interface SnapshotVerification {

@@ -1,7 +1,7 @@
 /** Judges the health of each member and of the ensemble. */
-import { formatHostPort } from '@quorate/protocol'
-import { type ServingMember, zxidLag } from '@quorate/server'
-import { weakPointsOf } from '@quorate/server/internal'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
+import { type ServingMember, zxidLag } from '@quorate/server/four-letter-words/probe-member'
+import { weakPointsOf } from '@quorate/consensus/quorum/weak-points'
 import { dataNotes, dataProblemsOf } from './data-notes.ts'
 import { conflictsOf, historyNotes } from './history-notes.ts'
 import { leaderZxidOf, type Survey, type SurveyedMember } from './survey.ts'

@@ -1,6 +1,10 @@
 /** The autopilot section of `quorate status`. */
-import type { Autopilot, AutopilotDecision, AutopilotMember } from '@quorate/admin/contract'
-import { printableText } from '@quorate/log'
+import type {
+  Autopilot,
+  AutopilotDecision,
+  AutopilotMember,
+} from '@quorate/admin/v1/contract/autopilot'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { alignedLines, type Cell } from './columns.ts'
 
 const decisionsShown = 5

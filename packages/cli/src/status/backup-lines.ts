@@ -1,5 +1,5 @@
 /** The backups in the output of `quorate status`. */
-import type { ServingMember } from '@quorate/server'
+import type { ServingMember } from '@quorate/server/four-letter-words/probe-member'
 import type { AssessedMember } from './assessment.ts'
 import { durationText } from './autopilot-lines.ts'
 

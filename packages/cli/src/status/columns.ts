@@ -1,4 +1,4 @@
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 
 export type Cell = string | number | null | undefined
 

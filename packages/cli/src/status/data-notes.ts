@@ -1,6 +1,10 @@
 /** The damaged and disputed servers in the output of `quorate status`. */
-import { formatHostPort } from '@quorate/protocol'
-import { type DataProblem, describeDataProblem, describeRepairs } from '@quorate/server/internal'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
+import {
+  type DataProblem,
+  describeDataProblem,
+  describeRepairs,
+} from '@quorate/server/monitoring/data-problems'
 import type { SurveyedMember } from './survey.ts'
 
 /** A server without a leader also reports its damaged peers, and a leader its diverged ones. */

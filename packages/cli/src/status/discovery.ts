@@ -1,7 +1,10 @@
 /** Learns the members of an ensemble, and their client addresses, from one of them. */
 import { ZooKeeper, ZooKeeperError } from '@quorate/client'
-import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol'
-import { askWord, type Member, type Membership, parseMembership } from '@quorate/server'
+import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol/peer/host-port'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import { askWord } from '@quorate/server/four-letter-words/probe-member'
 import { causeWithCode, clientSecurityOf, currentDigest } from '../connection/login.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'

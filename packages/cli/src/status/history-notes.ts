@@ -4,7 +4,7 @@ import {
   describeHistories,
   type HistorySide,
   type TwoHistories,
-} from '@quorate/server/internal'
+} from '@quorate/server/monitoring/two-histories'
 import { dataProblemsOf } from './data-notes.ts'
 import type { SurveyedMember } from './survey.ts'
 

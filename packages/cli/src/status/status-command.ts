@@ -1,5 +1,5 @@
 /** `quorate status`: the state of every member of an ensemble, with an exit code for scripts. */
-import { undoReachOf } from '@quorate/server/internal'
+import { undoReachOf } from '@quorate/server/monitoring/undo-reach'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { printLines, type TextOutput } from '../terminal/text-output.ts'

@@ -1,10 +1,11 @@
 /** Finds the members of an ensemble, probes each of them, and asks the leader for the state of autopilot. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { Autopilot } from '@quorate/admin/contract'
-import { hostResolver } from '@quorate/client/internal'
-import { formatHostPort, type HostPort } from '@quorate/protocol'
-import { askWord, autopilotReport, type MemberProbe, zxidLag } from '@quorate/server'
+import type { Autopilot } from '@quorate/admin/v1/contract/autopilot'
+import { hostResolver } from '@quorate/client/node/host-resolver'
+import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
+import { autopilotReport } from '@quorate/server/four-letter-words/autopilot-word'
+import { askWord, type MemberProbe, zxidLag } from '@quorate/server/four-letter-words/probe-member'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { type Dialling, sight, sightAll, type Sighting } from '../connection/sightings.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
@@ -221,5 +222,5 @@ export async function surveyAutopilot(
   const { text = '' } = await askWord(address, 'auto', options, timeoutMs)
   // A server that runs autopilot always allows the four-letter word `auto`, so a refusal means that autopilot is off.
   if (text.startsWith('auto is not executed')) return autopilotReport()
-  return (await import('@quorate/admin/contract')).parseAutopilot(text)
+  return (await import('@quorate/admin/v1/contract/autopilot')).parseAutopilot(text)
 }

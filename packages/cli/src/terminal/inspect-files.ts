@@ -1,5 +1,5 @@
 import type { Messages } from '@quorate/data-tools/reporting'
-import { LogError } from '@quorate/log'
+import { LogError } from '@quorate/log/log-error'
 import { isOutputClosed } from './text-output.ts'
 
 /** An error message that includes the file's path. */

@@ -1,6 +1,6 @@
 /** What a command tells the operator. Text is escaped, and a closed pipe neither interrupts the work nor hides its exit code. */
 import type { Messages } from '@quorate/data-tools/reporting'
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { explainFileError } from './file-error.ts'
 import { printLines, type TextOutput, unlessClosed } from './text-output.ts'
 

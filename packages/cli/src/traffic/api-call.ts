@@ -1,5 +1,5 @@
 /** The requests of `quorate top`, `du`, `limits`, `users` and `grants`. */
-import { CodedError } from '@quorate/data-tools/reporting'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import {
   addressAdvice,

@@ -1,8 +1,8 @@
 /** `quorate du`. */
-import type { TreeUsage, TreeUsageQuery } from '@quorate/admin/contract'
-import { counted } from '@quorate/data-tools/reporting'
-import { printableJson } from '@quorate/log'
-import { checkedPath } from '@quorate/protocol/internal'
+import type { TreeUsage, TreeUsageQuery } from '@quorate/admin/v1/contract/tree-usage'
+import { counted } from '@quorate/protocol/platform/message-parts'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { duration } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'

@@ -5,9 +5,9 @@ import type {
   LimitSetting,
   LimitSubject,
   StoredLimit,
-} from '@quorate/admin/contract'
-import { counted } from '@quorate/data-tools/reporting'
-import { printableJson } from '@quorate/log'
+} from '@quorate/admin/v1/contract/traffic'
+import { counted } from '@quorate/protocol/platform/message-parts'
+import { printableJson } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand, defineListingGroup } from '../arguments/command.ts'
 import { defineSyntax, type Values } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'

@@ -1,8 +1,8 @@
 /** `quorate locks`. */
-import type { Lock, LockContender, LockList } from '@quorate/admin/contract'
-import { counted, formatTime } from '@quorate/data-tools/reporting'
-import { printableJson, printableText } from '@quorate/log'
-import { checkedPath } from '@quorate/protocol/internal'
+import type { Lock, LockContender, LockList } from '@quorate/admin/v1/contract/locks'
+import { counted, formatTime } from '@quorate/protocol/platform/message-parts'
+import { printableJson, printableText } from '@quorate/log/tools/printable-text'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'

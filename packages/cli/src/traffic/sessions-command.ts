@@ -1,7 +1,7 @@
 /** `quorate sessions`. */
-import type { Session, SessionDetail, SessionPage } from '@quorate/admin/contract'
-import { formatTime } from '@quorate/data-tools/reporting'
-import { printableJson, printableText } from '@quorate/log'
+import type { Session, SessionDetail, SessionPage } from '@quorate/admin/v1/contract/sessions'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
+import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'

@@ -1,8 +1,13 @@
 /** `quorate top`. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { BusyClient, Traffic, TrafficQuery, TrafficRates } from '@quorate/admin/contract'
-import { printableJson } from '@quorate/log'
-import { formatHostPort } from '@quorate/protocol'
+import type {
+  BusyClient,
+  Traffic,
+  TrafficQuery,
+  TrafficRates,
+} from '@quorate/admin/v1/contract/traffic'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { duration } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'

@@ -2,19 +2,21 @@
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { childPath, type Stat } from '@quorate/client'
-import { unless } from '@quorate/client/internal-core'
-import { loadSource, type LocalSource } from '@quorate/data-tools'
-import { backupPorts } from '@quorate/data-tools/files'
-import { formatTime } from '@quorate/data-tools/reporting'
-import { BackupError } from '@quorate/log'
-import { findBackups } from '@quorate/log/internal'
-import { ScratchStore } from '@quorate/server'
-import { defaultBudgetBytes } from '@quorate/server/internal'
-import { absent, type Tree } from '@quorate/tree'
-import { nodeTypeOf } from '@quorate/tree/internal'
+import { unless } from '@quorate/client/zookeeper-error'
+import { loadSource } from '@quorate/data-tools/restore/load-source'
+import type { LocalSource } from '@quorate/data-tools/restore/local-source'
+import { backupPorts } from '@quorate/data-tools/files/checkpoint-source'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import { findBackups } from '@quorate/log/backup/stored-backups'
+import { ScratchStore } from '@quorate/server/storage/scratch-store'
+import { defaultBudgetBytes } from '@quorate/server/storage/rocksdb/memory-shares'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
+import { nodeTypeOf } from '@quorate/tree/node-type'
+import { HistorySource } from '@quorate/data-tools/undo/history-source'
 import {
   checkCount,
-  HistorySource,
   inParallel,
   kindOf,
   type LiveNodes,
@@ -22,8 +24,8 @@ import {
   readLive,
   type Scope,
   sequenceOf,
-  UndoError,
-} from '@quorate/data-tools/undo'
+} from '@quorate/data-tools/undo/node-states'
+import { UndoError } from '@quorate/data-tools/undo/undo-error'
 import { withMirror } from '../backup/bucket-mirror.ts'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'

@@ -1,7 +1,7 @@
 /** Sessions with the other members, whose files may have values that the connected server lacks. */
 import { parseConnectString } from '@quorate/client'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import { formatHostPort } from '@quorate/protocol'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import { type Client, type SessionArguments, withSession } from '../connection/tool-session.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { clientAddressOf, discover } from '../status/discovery.ts'

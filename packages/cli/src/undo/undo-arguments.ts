@@ -1,8 +1,8 @@
 /** The arguments of `quorate undo`. */
 import { existsSync, statSync } from 'node:fs'
-import type { UndoTarget } from '@quorate/data-tools/undo'
-import { isSystemPath } from '@quorate/data-tools/subtree'
-import { checkedPath } from '@quorate/protocol/internal'
+import type { UndoTarget } from '@quorate/data-tools/undo/undo-request'
+import { isSystemPath } from '@quorate/data-tools/subtree/export-format'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
 import { UsageError } from '../arguments/usage-error.ts'

@@ -1,14 +1,10 @@
 /** `quorate undo`: puts one subtree back as it was, while the ensemble runs (ADR 63). */
-import { counted, formatTime } from '@quorate/data-tools/reporting'
-import {
-  forgottenAdvice,
-  nodeExists,
-  type PreparedUndo,
-  prepareUndo,
-  UndoError,
-  type UndoReport,
-} from '@quorate/data-tools/undo'
-import { printableJson } from '@quorate/log'
+import { counted, formatTime } from '@quorate/protocol/platform/message-parts'
+import { nodeExists } from '@quorate/data-tools/undo/node-states'
+import { type PreparedUndo, prepareUndo } from '@quorate/data-tools/undo/prepare-undo'
+import { forgottenAdvice, UndoError } from '@quorate/data-tools/undo/undo-error'
+import type { UndoReport } from '@quorate/data-tools/undo/undo-report'
+import { printableJson } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { type Client, withSession } from '../connection/tool-session.ts'

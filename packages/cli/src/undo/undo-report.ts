@@ -1,6 +1,6 @@
 /** What `quorate undo` prints. It never shows a value. */
-import { counted, formatTime } from '@quorate/data-tools/reporting'
-import type { Deletion, UndoReport } from '@quorate/data-tools/undo'
+import { counted, formatTime } from '@quorate/protocol/platform/message-parts'
+import type { Deletion, UndoReport } from '@quorate/data-tools/undo/undo-report'
 import type { UndoArguments } from './undo-arguments.ts'
 import { undoCommandOf } from './undo-words.ts'
 

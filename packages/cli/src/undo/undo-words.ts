@@ -1,8 +1,8 @@
 /** Writes the `quorate undo` commands that the operator is offered. */
-import { hex } from '@quorate/client/internal'
-import { formatTime } from '@quorate/data-tools/reporting'
-import type { UndoTarget } from '@quorate/data-tools/undo'
-import { shellWord } from '@quorate/log/internal'
+import { hex } from '@quorate/client/node/json-fields'
+import { formatTime } from '@quorate/protocol/platform/message-parts'
+import type { UndoTarget } from '@quorate/data-tools/undo/undo-request'
+import { shellWord } from '@quorate/log/tools/printable-text'
 import type { Given } from '../arguments/syntax.ts'
 
 /** Those of the named options that are on the command line. */

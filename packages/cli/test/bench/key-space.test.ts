@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
   createRequest,
-  JuteReader,
-  OpCode,
-  openAcl,
   pathWatchRequest,
-  readInt32,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { EachKey, type KeyedRequest, KeySpace } from '../../src/bench/key-space.ts'
 
 const keys = new KeySpace(1_234_567, 300)

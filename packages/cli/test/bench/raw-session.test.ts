@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { encodeRequest, RawSession } from '../../src/bench/raw-session.ts'
 import { startScriptedServer } from './scripted-server.ts'
 

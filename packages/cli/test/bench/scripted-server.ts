@@ -1,7 +1,10 @@
 /** A server on a free loopback port that accepts every session and answers each request as its script says. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
-import { connectResponse, encode, OpCode, replyHeader, type SessionId } from '@quorate/protocol'
+import { connectResponse, replyHeader } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { frame, onFrames } from '../../../../harness/frames.ts'
 import type { Address } from '../../src/bench/raw-session.ts'
 

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { it } from 'node:test'
-import type { AdminListing } from '@quorate/server/internal'
+import type { AdminListing } from '@quorate/server/four-letter-words/admin-word'
 import { adminAddressOf, findAdminServers } from '../../src/connection/admin-discovery.ts'
 
 /** An address for documentation. It is only compared, and never dialled. */

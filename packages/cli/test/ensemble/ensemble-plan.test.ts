@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { resolveConfig } from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
 import {
   checkedPlan,
   connectString,

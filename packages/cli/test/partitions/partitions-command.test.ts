@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
 import { openAcl, Perms, ZooKeeper } from '@quorate/client'
-import type { PartitionOverview, UnitSummary } from '@quorate/partition'
+import type { PartitionOverview, UnitSummary } from '@quorate/partition/admin/admin-messages'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { run } from '../../src/partitions/partitions-command.ts'
 import { runTool, type ToolRun } from '../tool-run.ts'

@@ -11,18 +11,18 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
-import { toolDisk } from '@quorate/data-tools/files'
-import {
-  rethrow,
-  SnapshotWriter,
-  TxnLog,
-  versionDirectory,
-  writePartitionMarker,
-  writeSnapshot,
-} from '@quorate/log'
-import { groupServerLine } from '@quorate/partition'
-import { checkPartitioning, nativePlatform, readConfigFile, resolveConfig } from '@quorate/server'
-import { Tree } from '@quorate/tree'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { writePartitionMarker } from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
+import { groupServerLine } from '@quorate/partition/hosting/group-membership'
+import { resolveConfig } from '@quorate/config/server-config'
+import { readConfigFile } from '@quorate/config/sources/config-text'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { checkPartitioning } from '@quorate/server/storage/partition-check'
+import { Tree } from '@quorate/tree/tree'
 import { MovingUnit, unit } from '../../../partition/test/rules/moving-unit.ts'
 import { run as convert } from '../../src/convert/convert-command.ts'
 import { surveyHistory } from '../../../data-tools/src/history/history-survey.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { planLines } from '../../src/recover/plan-text.ts'
 import { planRecovery } from '../../../data-tools/src/recover/recovery-plan.ts'
 import type { Survivor } from '../../../data-tools/src/recover/survivor.ts'

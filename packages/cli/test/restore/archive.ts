@@ -1,6 +1,6 @@
 /** Looks into the directory of scheduled backups. */
-import { toolDisk } from '@quorate/data-tools/files'
-import { findBackups, type StoredBackup } from '@quorate/log/internal'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
+import { findBackups, type StoredBackup } from '@quorate/log/backup/stored-backups'
 import { until } from '../../../../harness/wait.ts'
 
 export function backupsIn(directory: string): readonly StoredBackup[] {

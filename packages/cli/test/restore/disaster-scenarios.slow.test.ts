@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { snapshotName } from '@quorate/log'
+import { snapshotName } from '@quorate/log/disk/data-directories'
 import { backupsIn } from './archive.ts'
 import { BackedUpServer, partitioned } from './backed-up-server.ts'
 

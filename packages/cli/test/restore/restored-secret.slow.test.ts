@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { it } from 'node:test'
-import { sessionPassword } from '@quorate/protocol'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { createEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import { run as restore } from '../../src/restore/restore-command.ts'
 import { fixturePath, runTool } from '../tool-run.ts'

@@ -11,7 +11,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import type { Backups } from '@quorate/admin/contract'
+import type { Backups } from '@quorate/admin/v1/contract/backups'
 import { ZooKeeper } from '@quorate/client'
 import { adminRequest, adminSettings } from '../../../../harness/admin-api.ts'
 import { Ensemble, startAll } from '../../../../harness/ensemble.ts'

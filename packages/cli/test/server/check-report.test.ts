@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { resolveConfig } from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
 import { checkReport } from '../../src/server/check-report.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 

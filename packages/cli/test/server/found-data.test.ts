@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import { it } from 'node:test'
-import { partitionGuardName } from '@quorate/log'
+import { partitionGuardName } from '@quorate/log/disk/data-directories'
 import { dataSection, relativePathWarnings } from '../../src/server/found-data.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, symlinkSync } from 'node:fs'
 import { it } from 'node:test'
-import { resolveConfig } from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
 import {
   checkServiceDirectories,
   currentService,

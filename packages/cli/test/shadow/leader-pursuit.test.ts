@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/server'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { type Pursuit, pursueLeaders } from '../../src/shadow/leader-pursuit.ts'
 import { Observations } from '../../src/shadow/observations.ts'
 

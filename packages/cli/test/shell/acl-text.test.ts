@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import * as fc from 'fast-check'
-import { permsText } from '@quorate/client/internal'
+import { permsText } from '@quorate/client/nodes/perms-text'
 import { aclLines, parseAcl, parseAclWords } from '../../src/shell/acl-text.ts'
 
 const ids = [

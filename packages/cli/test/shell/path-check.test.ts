@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import * as fc from 'fast-check'
-import { pathProblem } from '@quorate/protocol'
+import { pathProblem } from '@quorate/protocol/client/path'
 import { checkPath } from '../../src/shell/path-check.ts'
 
 const refused: readonly (readonly [string, string])[] = [

@@ -4,19 +4,16 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { toolDisk } from '@quorate/data-tools/files'
-import { SnapshotWriter, writeSnapshot } from '@quorate/log'
-import {
-  adler32,
-  encode,
-  OpCode,
-  openAcl,
-  type SessionId,
-  txn,
-  type TxnBody,
-} from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
-import { Tree } from '@quorate/tree'
+import { toolDisk } from '@quorate/data-tools/files/tool-disk'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { adler32 } from '@quorate/protocol/platform/checksums'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { Tree } from '@quorate/tree/tree'
 import { run } from '../../src/snapshot/snapshot-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { fixture, fixturePath, jsonLines, runTool } from '../tool-run.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { parseMembership, type ServerMode } from '@quorate/server'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import type { ServerMode } from '@quorate/server/four-letter-words/inspected-server'
 import { parseSrvr } from '../../../server/src/four-letter-words/probe-member.ts'
 import { assess } from '../../src/status/assessment.ts'
 import { statusJson, statusLines } from '../../src/status/status-report.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { autopilotReport } from '@quorate/server'
+import { autopilotReport } from '@quorate/server/four-letter-words/autopilot-word'
 import { autopilotLines } from '../../src/status/autopilot-lines.ts'
 
 it('prints one line if autopilot is off', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { parseMembership } from '@quorate/server'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { clientAddressOf } from '../../src/status/discovery.ts'
 
 /** The address of server 2, after server 1 was asked on `port`. */

@@ -1,9 +1,10 @@
 /** A standalone server on a copy of the fixture: the directory of a server in the `rocksdb` mode that was killed. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { startAdmin } from '@quorate/admin'
+import { startAdmin } from '@quorate/admin/start-admin'
 import { ZooKeeper } from '@quorate/client'
-import { resolveConfig, startServer } from '@quorate/server'
+import { resolveConfig } from '@quorate/config/server-config'
+import { startServer } from '@quorate/server/lifecycle/start-server'
 import { administratorSettings } from '../../../admin/test/admin-fixture.ts'
 import { fixturePath } from '../tool-run.ts'
 

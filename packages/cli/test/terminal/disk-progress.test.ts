@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { toolDisk, withDiskProgress } from '@quorate/data-tools/files'
+import { toolDisk, withDiskProgress } from '@quorate/data-tools/files/tool-disk'
 import { startProgress } from '../../src/terminal/progress.ts'
 import { fixturePath } from '../tool-run.ts'
 

@@ -1,9 +1,9 @@
 /** `quorate du`, against a partitioned ensemble and a standalone server with the stored tree. */
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
-import type { TreeUsage } from '@quorate/admin/contract'
+import type { TreeUsage } from '@quorate/admin/v1/contract/tree-usage'
 import { Perms, ZooKeeper } from '@quorate/client'
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { run } from '../../src/traffic/du-command.ts'
 import { runTool } from '../tool-run.ts'

@@ -1,8 +1,9 @@
 /** Plays a history on a server and on the model, and compares their trees after each undo. */
 import assert from 'node:assert/strict'
 import { type Acl, openAcl, Perms, type ZooKeeper } from '@quorate/client'
-import { prepareUndo, type UndoRequest, type UndoTarget } from '@quorate/data-tools/undo'
-import { digestId } from '@quorate/protocol'
+import { prepareUndo } from '@quorate/data-tools/undo/prepare-undo'
+import type { UndoRequest, UndoTarget } from '@quorate/data-tools/undo/undo-request'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import { startServer, type TestServer } from '@quorate/testkit'
 import { type Delete, type Put, type Step, top, type Undo } from './random-history.ts'
 import {

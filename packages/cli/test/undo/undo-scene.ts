@@ -1,8 +1,9 @@
 /** What the tests of `quorate undo` share. */
 import assert from 'node:assert/strict'
 import type { Acl, ZooKeeper } from '@quorate/client'
-import { unless } from '@quorate/client/internal-core'
-import { inParallel, type UndoReport } from '@quorate/data-tools/undo'
+import { unless } from '@quorate/client/zookeeper-error'
+import { inParallel } from '@quorate/data-tools/undo/node-states'
+import type { UndoReport } from '@quorate/data-tools/undo/undo-report'
 import { until } from '../../../../harness/wait.ts'
 
 export interface UndoResult extends UndoReport {

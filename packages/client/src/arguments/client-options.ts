@@ -1,5 +1,5 @@
 /** The rules for the options of a client. An invalid option would otherwise cause an obscure connection failure later. */
-import { type Acl, Perms } from '@quorate/protocol'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
 import type { ClientCodec } from '../codecs/codecs-by-path.ts'
 import type { ClientOptions, ViewOptions } from '../options.ts'
 import type { SessionIdentity } from '../session/session-state.ts'

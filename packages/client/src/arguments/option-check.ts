@@ -6,7 +6,7 @@
  *    place of the options, which `paths.map(get)` and `isWanted && options` produce.
  * 3. A check of valid options allocates nothing, because every call makes one.
  */
-import { nearestWord } from '@quorate/protocol/internal'
+import { nearestWord } from '@quorate/protocol/platform/nearest-word'
 import { kindOf } from '../codecs/value-kind.ts'
 import type { World } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'

@@ -1,5 +1,8 @@
 /** One credential of `addAuth`: a fixed secret, or a function that supplies the secret for each connection. */
-import { authPacket, bytesEqual, encode, utf8Encode } from '@quorate/protocol'
+import { authPacket } from '@quorate/protocol/client/client-records'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import { encode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Call } from '../calls/call.ts'
 import { kindOf } from '../codecs/value-kind.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'

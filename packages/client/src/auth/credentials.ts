@@ -4,7 +4,7 @@
  * 1. A credential whose `addAuth` call fails is dropped.
  * 2. An accepted credential is dropped only for a newer one of the same owner that a server has accepted too.
  */
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { Call, type CallOptions, type PendingCalls } from '../calls/call.ts'
 import type { Connection } from '../connection/connection.ts'
 import type { Deadlines } from '../calls/deadlines.ts'

@@ -1,5 +1,5 @@
 /** The SASL mechanism DIGEST-MD5 for the client port. */
-import { DigestMd5Responder } from '@quorate/protocol'
+import { DigestMd5Responder } from '@quorate/protocol/sasl/digest-md5'
 import type { SaslMechanism } from './sasl.ts'
 
 /** The credentials and cryptographic functions for {@link digestMd5}. */

@@ -4,7 +4,8 @@
  * Each reply of the server holds the next challenge. A server without SASL answers the first token with a null token, and would serve
  * the client unauthenticated. The client treats that as a failure.
  */
-import { OpCode, saslToken } from '@quorate/protocol'
+import { saslToken } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { Call, type Operation } from '../calls/call.ts'
 import type { Connection } from '../connection/connection.ts'
 import type { ServerAddress } from '../world.ts'

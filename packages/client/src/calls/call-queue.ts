@@ -7,7 +7,7 @@
  * 3. A request that makes servers close the connection is not resent forever: see {@link Call.blame}.
  * 4. The number of unanswered writes never exceeds the number of write results that the server remembers for a session.
  */
-import type { Platform } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Call } from './call.ts'
 import { RequestCopies } from './request-copies.ts'
 import type { Connection } from '../connection/connection.ts'

@@ -1,5 +1,7 @@
 /** A pending request: what to send, how to read the reply, and the promise that is settled exactly once. */
-import type { JuteReader, JuteWriter, OutcomeQuestion } from '@quorate/protocol'
+import type { OutcomeQuestion } from '@quorate/protocol/client/outcome-records'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { RequestCopies } from './request-copies.ts'
 import { type Abortable, type AbortSignalLike, abortWith } from './calls-by-signal.ts'
 import type { PushedPages } from '../connection/pushed-pages.ts'

@@ -1,5 +1,8 @@
 /** Submits the calls of one client or chroot view to the shared session, with its chroot and defaults, until it is closed. */
-import { type Acl, type MultiOp, type MultiResult, OpCode, type Stat } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { MultiOp, MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
 import type { AuthSource } from '../auth/credential.ts'
 import { type CallOptions, observed, type Operation } from './call.ts'
 import type { Chroot } from '../nodes/chroot.ts'

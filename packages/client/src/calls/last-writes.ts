@@ -9,16 +9,12 @@
  * 4. While the lost session lives on the servers, they cannot say that a write will never be applied. A client that has replaced the
  *    session resumes it and asks there, which decides that at once.
  */
-import {
-  type CreateMode,
-  isEphemeral,
-  JuteReader,
-  multiResponse,
-  OpCode,
-  type OutcomeAnswer,
-  OutcomeState,
-  pathRecord,
-} from '@quorate/protocol'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { type CreateMode, isEphemeral } from '@quorate/protocol/client/create-mode'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type OutcomeAnswer, OutcomeState } from '@quorate/protocol/client/outcome-records'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { Call } from './call.ts'
 import type { Pauses } from '../connection/pauses.ts'
 import type { Session } from '../session/session.ts'

@@ -1,23 +1,16 @@
 /** Every request of the protocol as an {@link Operation}: what to send, and how to read the reply. Requests carry server paths. */
+import type { Acl } from '@quorate/protocol/client/acl'
+import {
+  historyPage,
+  type HistoryPage,
+  historyRequest,
+} from '@quorate/protocol/client/change-records'
 import {
   addWatchRequest,
-  AddWatchMode,
-  type Acl,
-  Capability,
-  ChildFilter,
-  childrenPageRequest,
-  type ChildrenPageResponse,
-  childrenPageResponse,
   type ClientInfo,
-  type Codec,
   create2Response,
-  CreateMode,
   createRequest,
   createTtlRequest,
-  type Decoded,
-  deleteSubtreeRequest,
-  type DeleteSubtreeResponse,
-  deleteSubtreeResponse,
   getAclResponse,
   getAllChildrenNumberResponse,
   getChildren2Response,
@@ -25,42 +18,54 @@ import {
   getDataResponse,
   getEphemeralsRequest,
   getEphemeralsResponse,
-  type GetNodeTypeResponse,
-  getNodeTypeResponse,
-  hasTtl,
-  type ForgetReply,
-  forgetReply,
-  type HistoryPage,
-  historyPage,
-  historyRequest,
-  type JuteReader,
+  pathRecord,
+  pathVersionRequest,
+  pathWatchRequest,
+  reconfigRequest,
+  type ReconfigRequest,
+  setAclRequest,
+  setDataRequest,
+  statResponse,
+  watchTypeRequest,
+  whoAmIResponse,
+} from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode, hasTtl } from '@quorate/protocol/client/create-mode'
+import {
+  ChildFilter,
   listWithDataRequest,
-  type ListWithDataResponse,
   listWithDataResponse,
+  type ListWithDataResponse,
+} from '@quorate/protocol/client/keeper-records'
+import {
+  childrenPageRequest,
+  childrenPageResponse,
+  type ChildrenPageResponse,
+  deleteSubtreeRequest,
+  deleteSubtreeResponse,
+  type DeleteSubtreeResponse,
+} from '@quorate/protocol/client/large-tree-records'
+import {
   type MultiOp,
   multiRequest,
   multiResponse,
   type MultiResult,
-  OpCode,
-  opName,
-  pathRecord,
-  pathVersionRequest,
-  pathWatchRequest,
-  type Platform,
-  type ReconfigRequest,
-  reconfigRequest,
-  setAclRequest,
-  setDataRequest,
-  type Stat,
-  type SubtreeHistoryRequest,
+} from '@quorate/protocol/client/multi-records'
+import { getNodeTypeResponse, type GetNodeTypeResponse } from '@quorate/protocol/client/node-type'
+import { OpCode, opName } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import {
+  forgetReply,
+  type ForgetReply,
   subtreeHistoryRequest,
-  type SubtreePage,
+  type SubtreeHistoryRequest,
   subtreePage,
-  statResponse,
-  type WatcherType,
-  watchTypeRequest,
-  whoAmIResponse,
-} from '@quorate/protocol'
+  type SubtreePage,
+} from '@quorate/protocol/client/subtree-records'
+import { AddWatchMode, type WatcherType } from '@quorate/protocol/client/watch-event'
+import type { Codec, Decoded } from '@quorate/protocol/jute/codec'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Operation } from './call.ts'
 import { type LazyChildren, readLazyChildren } from '../nodes/lazy-children.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'

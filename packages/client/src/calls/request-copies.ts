@@ -2,7 +2,8 @@
  * Copies serialized requests, which the client keeps until they are answered. A buffer for each would be the largest cost of a small write,
  * so small copies share buffers. Requests are answered in order, so a shared buffer is soon free.
  */
-import { JuteWriter, type Platform } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
 
 /** One pending request can keep this much memory alive. */
 const sharedBytes = 4_096

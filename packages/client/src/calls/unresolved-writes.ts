@@ -8,24 +8,22 @@
  * 3. If the server has forgotten an outcome, another server may know it. If none does, the write fails with `applied: 'unknown'`. Until
  *    then, no write is settled or resent.
  */
+import { createRequest, type CreateRequest } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { type CreateMode, isSequential } from '@quorate/protocol/client/create-mode'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
-  Capability,
   createdPathsProof,
-  type CreateMode,
-  type CreateRequest,
-  createRequest,
-  isSequential,
-  JuteReader,
-  JuteWriter,
-  multiRequest,
-  OpCode,
   type OutcomeAnswer,
   type OutcomeQuestion,
-  type OutcomesRequest,
   outcomesRequest,
+  type OutcomesRequest,
   outcomesResponse,
   OutcomeState,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/outcome-records'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { Call, type Operation } from './call.ts'
 import type { Connection } from '../connection/connection.ts'
 import type { SessionIdentity } from '../session/session-state.ts'

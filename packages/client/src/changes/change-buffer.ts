@@ -5,7 +5,7 @@
  * 2. The position never passes an item that the consumer has not taken.
  * 3. The error that ends the stream is thrown once, after the queued items.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 import type { Item } from './page-decoder.ts'
 

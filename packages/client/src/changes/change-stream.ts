@@ -1,5 +1,6 @@
 /** The public types of a change stream. */
-import type { Stat, Zxid } from '@quorate/protocol'
+import type { Stat } from '@quorate/protocol/client/stat'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { AbortSignalLike } from '../calls/calls-by-signal.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 

@@ -6,7 +6,9 @@
  * The letter names the format, and keeps the text from starting with a dash. The checksum rejects text that was truncated or mistyped,
  * which could otherwise name another position.
  */
-import { base64Encode, crc32, writeInt32 } from '@quorate/protocol'
+import { writeInt32 } from '@quorate/protocol/jute/bytes'
+import { base64Encode } from '@quorate/protocol/platform/base64'
+import { crc32 } from '@quorate/protocol/platform/checksums'
 import { kindOf } from '../codecs/value-kind.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 

@@ -3,16 +3,15 @@ import {
   ChangeFlag,
   ChangeStatus,
   type HistoryRecord,
-  type SessionId,
-  type Stat,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/change-records'
+import type { Stat } from '@quorate/protocol/client/stat'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { CallOptions } from '../calls/call.ts'
 import { backOffMs, CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
-import { withBigintsAsText } from '@quorate/protocol/internal'
+import { withBigintsAsText } from '@quorate/protocol/platform/json'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 import { cursorText, parseCursor } from './cursor-text.ts'
 import { explainedForHistory, recordType, statusError, unreadable } from './record-fields.ts'

@@ -2,7 +2,9 @@
  * Implements `ChangeStream`: turns the pages of a {@link PageReader} into batches of whole transactions in a {@link ChangeBuffer}, and
  * ends the stream with its view, its session or its signal.
  */
-import { Capability, ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
+import { ChangePageFlag, ChangeScope } from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import * as optionsOf from '../arguments/call-options.ts'
 import type { Caller } from '../calls/caller.ts'
 import { type Abortable, abortWith } from '../calls/calls-by-signal.ts'

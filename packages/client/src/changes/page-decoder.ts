@@ -1,11 +1,8 @@
 /** Decodes a `ChangePage` straight into the items of a stream. It is written by hand, because it runs for every change of every stream. */
-import {
-  ChangeFlag,
-  type JuteReader,
-  type Stat,
-  stat as statCodec,
-  type Zxid,
-} from '@quorate/protocol'
+import { ChangeFlag } from '@quorate/protocol/client/change-records'
+import { type Stat, stat as statCodec } from '@quorate/protocol/client/stat'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Chroot } from '../nodes/chroot.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 import { cursorText } from './cursor-text.ts'

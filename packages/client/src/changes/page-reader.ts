@@ -9,14 +9,14 @@
  * 3. No request has a deadline, so an outage only delays the stream.
  */
 import {
-  Capability,
   ChangePageFlag,
   ChangeRequestFlag,
   changesRequest,
   ChangeStatus,
-  type JuteReader,
-  OpCode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { Operation } from '../calls/call.ts'
 import { backOffMs } from '../calls/call-budget.ts'
 import type { NodePath } from '../calls/operations.ts'

@@ -1,6 +1,11 @@
 /** Interprets the fields that pages of changes and pages of a node's history have in common. */
-import { ChangeFlag, ChangePageFlag, ChangeStatus, ChangeType } from '@quorate/protocol'
-import { loginAdvice } from '@quorate/protocol/internal'
+import {
+  ChangeFlag,
+  ChangePageFlag,
+  ChangeStatus,
+  ChangeType,
+} from '@quorate/protocol/client/change-records'
+import { loginAdvice } from '@quorate/protocol/client/login-advice'
 import { withoutStack } from '../calls/error-stack.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 

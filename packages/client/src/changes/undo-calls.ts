@@ -1,12 +1,11 @@
 /** The requests that only `quorate undo` and `quorate history` send. Their paths are those of the client's chroot. */
-import {
-  ChangeStatus,
-  type ForgetReply,
-  type MultiOp,
-  type MultiResult,
-  type SubtreeHistoryRequest,
-  type SubtreePage,
-} from '@quorate/protocol'
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
+import type { MultiOp, MultiResult } from '@quorate/protocol/client/multi-records'
+import type {
+  ForgetReply,
+  SubtreeHistoryRequest,
+  SubtreePage,
+} from '@quorate/protocol/client/subtree-records'
 import { backOffMs, CallBudget } from '../calls/call-budget.ts'
 import { callerOf } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'

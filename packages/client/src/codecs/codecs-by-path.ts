@@ -4,7 +4,7 @@
  * In a pattern, `*` matches one path component and a final `**` matches all descendants. The most specific pattern wins: at each component,
  * a name beats `*`, and `*` beats `**`.
  */
-import type { Platform } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { type CodecChoice, type ValueCodec, valueCodecOf, type ValueOf } from './value-codec.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 

@@ -1,5 +1,7 @@
 /** Converts values to and from the bytes of a node. */
-import { bytesEqual, type Platform, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { kindOf } from './value-kind.ts'
 
 /** Converts values to and from the bytes of a node. */

@@ -5,14 +5,14 @@ import {
   type ConnectRequest,
   connectResponse,
   type ConnectResponse,
-  errorName,
-  JuteReader,
-  JuteWriter,
-  type Platform,
   replyHeader,
   replyHeaderLength,
-  writeInt32,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { writeInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The protocol extensions that this client supports. */

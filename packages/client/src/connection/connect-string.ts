@@ -1,5 +1,5 @@
 /** Parses `host1:port1,host2:port2/chroot` or `dns-srv://name/chroot` into the servers and the chroot. */
-import { pathProblem } from '@quorate/protocol'
+import { pathProblem } from '@quorate/protocol/client/path'
 import { kindOf } from '../codecs/value-kind.ts'
 import type { ServerAddress } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'

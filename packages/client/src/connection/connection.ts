@@ -10,32 +10,30 @@
  * 5. After {@link abandon}, nothing is sent, settled or reported.
  */
 import {
-  Capability,
-  concatBytes,
-  encode,
-  int,
-  JuteReader,
-  JuteWriter,
-  type MoveNotice,
-  moveNotice,
-  OpCode,
-  type OutcomeTerms,
-  type SetWatches2Request,
   setWatches2Request,
+  type SetWatches2Request,
   setWatchesRequest,
-  type WatcherEvent,
   watcherEvent,
-  writeInt32,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
+  type WatcherEvent,
+} from '@quorate/protocol/client/client-records'
+import {
+  Capability,
+  moveNotice,
+  type MoveNotice,
+  type OutcomeTerms,
+} from '@quorate/protocol/client/connect-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { concatBytes, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { encode, int } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { tracedXidMin, tracedXidStartCount } from '@quorate/protocol/client/trace-keys'
 import {
   ownSessionXidMin,
   takenSessionXidMin,
   takenSessionXidStartCount,
-  tracedXidMin,
-  tracedXidStartCount,
-} from '@quorate/protocol/internal'
+} from '@quorate/protocol/client/xid-ranges'
 import type { Credential } from '../auth/credential.ts'
 import { Call } from '../calls/call.ts'
 import { RequestCopies } from '../calls/request-copies.ts'

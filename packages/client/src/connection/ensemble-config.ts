@@ -1,5 +1,6 @@
 /** Parses `/zookeeper/config`: the members of the ensemble, their addresses, and the version of the configuration. */
-import { isWildcardHost, parsePort, splitHostAndPorts, type Zxid } from '@quorate/protocol'
+import { isWildcardHost, parsePort, splitHostAndPorts } from '@quorate/protocol/peer/host-port'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ServerAddress } from '../world.ts'
 
 /** The ensemble's membership, parsed from `/zookeeper/config`. */

@@ -2,7 +2,7 @@
  * Keeps the server list in sync with `/zookeeper/config`, which it reads on each connection and after each change. The list stays unchanged
  * if the client may not read that node, or if the configuration has no client ports.
  */
-import { WatcherType } from '@quorate/protocol'
+import { WatcherType } from '@quorate/protocol/client/watch-event'
 import { asOwn } from '../calls/call.ts'
 import * as operations from '../calls/operations.ts'
 import { configPath, membershipOf } from '../nodes/membership-calls.ts'

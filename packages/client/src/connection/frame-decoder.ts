@@ -5,7 +5,8 @@
  * 2. At most one frame of `frameBytesMax` is buffered.
  * 3. A longer frame does not end the connection: its start is delivered, and the rest is skipped.
  */
-import { readInt32, replyHeaderLength } from '@quorate/protocol'
+import { replyHeaderLength } from '@quorate/protocol/client/connect-records'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
 
 export interface FrameSink {
   /** A whole frame: `bytes[start, end)`, without its length. */

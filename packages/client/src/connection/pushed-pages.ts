@@ -1,5 +1,5 @@
 /** Routes the pages that a server pushes on one connection to the change streams that wait for them. */
-import type { JuteReader } from '@quorate/protocol'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 
 /** At most one method is called for each wait. */
 export interface PushListener {

@@ -1,6 +1,6 @@
 /** Values, Stats and changes as JSON, in the one form that the commands and the HTTP API share. */
 import { isUtf8 } from 'node:buffer'
-import type { Stat } from '@quorate/protocol'
+import type { Stat } from '@quorate/protocol/client/stat'
 import type { StreamedChange } from '../changes/change-stream.ts'
 import type { HistoryEntry } from '../changes/node-history.ts'
 

@@ -1,5 +1,5 @@
 /** The SASL mechanism GSSAPI. Its code and the system's Kerberos library are loaded at the first login. */
-import type { GssapiInitiator } from '@quorate/gssapi'
+import type { GssapiInitiator } from '@quorate/gssapi/initiator'
 import type { AsyncSaslExchange, AsyncSaslMechanism } from '../auth/sasl.ts'
 import { kindOf } from '../codecs/value-kind.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
@@ -47,17 +47,18 @@ class KerberosExchange implements AsyncSaslExchange {
   }
 
   async start(): Promise<Uint8Array> {
-    const gssapi = await import('@quorate/gssapi')
+    const { canonicalHostName } = await import('@quorate/gssapi/host-name')
+    const { GssapiInitiator } = await import('@quorate/gssapi/initiator')
     const { serviceName = 'zookeeper', canonicalizeHostName = true } = this.#options
     let service = this.#options.servicePrincipal
     if (service === undefined) {
       const host = canonicalizeHostName
-        ? await gssapi.canonicalHostName(this.#host, hostResolver)
+        ? await canonicalHostName(this.#host, hostResolver)
         : this.#host
       service = `${serviceName}/${host.toLowerCase().replace(/\.$/, '')}`
     }
     if (this.#isClosed) throw new Error('the connection has ended')
-    this.#initiator = new gssapi.GssapiInitiator(this.#options, service)
+    this.#initiator = new GssapiInitiator(this.#options, service)
     return this.#initiator.start()
   }
 

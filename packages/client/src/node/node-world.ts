@@ -1,7 +1,7 @@
 /** The client's environment on Node.js: TCP, the monotonic clock, timers and native UTF-8 conversion. */
 import { connect } from 'node:net'
 import { hostname, uptime } from 'node:os'
-import { purePlatform, type Platform } from '@quorate/protocol'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import { byAnyAddress } from './any-address.ts'
 import { bindContext } from './async-context.ts'
 import { bootClock } from './boot-clock.ts'

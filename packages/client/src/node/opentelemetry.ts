@@ -1,7 +1,7 @@
 /** A bridge from the client's diagnostics channels to OpenTelemetry. The application passes in the OpenTelemetry API. */
 import { createHash } from 'node:crypto'
 import { tracingChannel } from 'node:diagnostics_channel'
-import { tracedCallKey } from '@quorate/protocol/internal'
+import { tracedCallKey } from '@quorate/protocol/client/trace-keys'
 import { callChannelName, type CallMessage } from './diagnostics-tracer.ts'
 import type { ZooKeeperErrorCode } from '../zookeeper-error.ts'
 

@@ -1,5 +1,7 @@
 /** Lists children in pages. A server without the extension sends the whole list, which is sorted and divided here. */
-import { Capability, childrenPageNamesMax, type Stat } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { childrenPageNamesMax } from '@quorate/protocol/client/large-tree-records'
+import type { Stat } from '@quorate/protocol/client/stat'
 import type { Caller } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'
 import type { ReadOptions } from '../options.ts'

@@ -2,7 +2,11 @@
  * Reads a node's children and their values in as few requests as their size allows. If that takes several, the result is not a consistent
  * snapshot, because other clients may change the children between requests.
  */
-import { Capability, type MultiResult, OpCode, type Stat, utf8Length } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import type { MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { utf8Length } from '@quorate/protocol/platform/utf8'
 import { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'

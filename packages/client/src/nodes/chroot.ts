@@ -1,5 +1,5 @@
 /** The node that a client sees as its root: translates between the client's paths and the server's. */
-import { pathProblem } from '@quorate/protocol'
+import { pathProblem } from '@quorate/protocol/client/path'
 import type { NodePath } from '../calls/operations.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 

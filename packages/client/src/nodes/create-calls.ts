@@ -7,7 +7,8 @@
  *    be deleted (CURATOR-498).
  * 3. A `sync` precedes the search. After it, a create that was in flight on another server has been applied or never will be.
  */
-import type { Acl, Stat } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { Stat } from '@quorate/protocol/client/stat'
 import { observed, type Operation, withResult } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'

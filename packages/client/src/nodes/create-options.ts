@@ -1,5 +1,6 @@
 /** How a node is to be created. */
-import { type Acl, CreateMode, openAcl, ttlMax } from '@quorate/protocol'
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
+import { CreateMode, ttlMax } from '@quorate/protocol/client/create-mode'
 import type { CreateArguments } from '../calls/operations.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 

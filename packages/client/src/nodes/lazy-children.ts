@@ -1,5 +1,8 @@
 /** A list of children whose names are decoded when they are iterated. */
-import { JuteReader, type Platform, type Stat, statResponse } from '@quorate/protocol'
+import { statResponse } from '@quorate/protocol/client/client-records'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Platform } from '@quorate/protocol/platform/platform'
 
 /** The result of `lazyChildren`. */
 export interface LazyChildren {

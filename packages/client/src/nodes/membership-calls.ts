@@ -1,5 +1,6 @@
 /** The calls that read and change the ensemble's membership. Its node lies outside of any chroot. */
-import { type Stat, utf8Decode } from '@quorate/protocol'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { type Operation, withResult } from '../calls/call.ts'
 import type { Caller } from '../calls/caller.ts'
 import { type EnsembleConfig, parseEnsembleConfig } from '../connection/ensemble-config.ts'

@@ -1,5 +1,5 @@
 /** Explains a NoNode error. The server does not name the missing node, which for a create is the parent. */
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 
 export interface AskedNode {
   readonly type: number

@@ -1,5 +1,7 @@
 /** Several reads in one request, each with its own outcome. */
-import { type MultiOp, type MultiResult, OpCode, type Stat } from '@quorate/protocol'
+import type { MultiOp, MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
 import type { Chroot } from './chroot.ts'
 import type { ClientCodec, PathCodecs, ValueAt } from '../codecs/codecs-by-path.ts'
 import type { CodecChoice, ValueOf } from '../codecs/value-codec.ts'

@@ -1,5 +1,5 @@
 /** The permissions of an ACL entry as zkCli writes them, such as `cdrwa`. */
-import { Perms } from '@quorate/protocol'
+import { Perms } from '@quorate/protocol/client/acl'
 
 export const permLetters: readonly (readonly [string, number])[] = [
   ['c', Perms.create],

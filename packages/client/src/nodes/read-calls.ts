@@ -1,5 +1,7 @@
 /** The single-request reads of one view: resolves the path, registers the watch and decodes the result. `zookeeper.ts` documents them. */
-import { type Acl, nodeTypeNames, type Stat } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { nodeTypeNames } from '@quorate/protocol/client/node-type'
+import type { Stat } from '@quorate/protocol/client/stat'
 import { type CallOptions, withResult } from '../calls/call.ts'
 import type { Caller } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'

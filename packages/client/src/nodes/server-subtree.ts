@@ -1,5 +1,7 @@
 /** Deletes a subtree in batches whose nodes the server chooses, so that the client need not list the subtree. */
-import { Capability, type DeleteSubtreeResponse, OpCode } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import type { DeleteSubtreeResponse } from '@quorate/protocol/client/large-tree-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'

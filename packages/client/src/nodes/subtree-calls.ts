@@ -1,5 +1,6 @@
 /** The calls of one view that list and delete a node with everything below it. */
-import { Capability, OpCode } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { CallOptions } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'

@@ -1,5 +1,5 @@
 /** Lists and deletes a node with everything below it. Neither is atomic: others may change the subtree meanwhile. */
-import { utf8Length } from '@quorate/protocol'
+import { utf8Length } from '@quorate/protocol/platform/utf8'
 import type { DeleteProgress } from '../options.ts'
 import { partlyDone, unless, ZooKeeperError } from '../zookeeper-error.ts'
 

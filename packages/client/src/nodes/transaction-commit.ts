@@ -6,7 +6,10 @@
  *    is the right choice at that moment, so the transaction stays atomic.
  * 3. The other conditional steps have no fallback. ZooKeeper can prove that a node is absent only by creating it, which fires watches.
  */
-import { Capability, ErrorCode, type MultiOp, type MultiResult, OpCode } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { MultiOp, MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { CallOptions } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'

@@ -1,12 +1,9 @@
 /** Builds an atomic transaction and interprets its reply. */
-import {
-  type Acl,
-  ErrorCode,
-  type MultiOp,
-  type MultiResult,
-  OpCode,
-  type Stat,
-} from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { MultiOp, MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
 import * as optionsOf from '../arguments/call-options.ts'
 import type { OptionTable } from '../arguments/option-check.ts'
 import type { CallOptions } from '../calls/call.ts'

@@ -4,7 +4,8 @@
  * A write whose reply was lost is not retried blindly. If the node shows that it was not applied, as it usually does, the loop continues.
  * If it may have been applied, the call fails with `applied: 'unknown'`.
  */
-import { bytesEqual, type Stat } from '@quorate/protocol'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
 import * as optionsOf from '../arguments/call-options.ts'
 import { checkedOnUse, ofType, OptionTable } from '../arguments/option-check.ts'
 import { CallBudget, backOffMs } from '../calls/call-budget.ts'

@@ -1,5 +1,8 @@
 /** The calls of one view that change or delete an existing node. `zookeeper.ts` documents them. */
-import { type Acl, ErrorCode, OpCode, type Stat } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
 import type { Caller } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'

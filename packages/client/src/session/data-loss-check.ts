@@ -4,8 +4,9 @@
  *
  * The client must not use such an ensemble: its fencing tokens would fall, and finished jobs would run again.
  */
-import { OpCode, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import * as operations from '../calls/operations.ts'
 import { type Clock, describeServer, type ServerAddress } from '../world.ts'
 import { unless } from '../zookeeper-error.ts'

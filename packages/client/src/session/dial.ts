@@ -6,8 +6,9 @@
  * 3. After {@link Dial.close}, or after it has reported `closed`, a dial reports no further frame.
  * 4. A handshake confirms the session only once the login has succeeded.
  */
-import { assertInvariant, type ConnectResponse, type MoveNotice } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import type { ConnectResponse, MoveNotice } from '@quorate/protocol/client/connect-records'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Credentials } from '../auth/credentials.ts'
 import { Login } from '../auth/login.ts'
 import type { Call } from '../calls/call.ts'

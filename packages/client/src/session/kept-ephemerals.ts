@@ -2,7 +2,10 @@
  * Recreates ephemeral nodes that were created with `keep` when a new session replaces a lost one. Each gets the value that this client last
  * wrote. A node is not recreated if this client has deleted it or another client has taken its path.
  */
-import { type Acl, CreateMode, type MultiOp, OpCode } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import type { MultiOp } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { asOwn } from '../calls/call.ts'
 import * as operations from '../calls/operations.ts'
 import type { NodePath } from '../calls/operations.ts'

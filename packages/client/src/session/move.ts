@@ -10,8 +10,10 @@
  * 4. The session stays on the old connection only if no other server is known to have accepted it.
  * 5. A move ends within a third of the session timeout, so that an ordinary reconnection can still follow.
  */
-import { assertInvariant, type WatcherEvent, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import type { WatcherEvent } from '@quorate/protocol/client/client-records'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Connection } from '../connection/connection.ts'
 import { describeServer, type ServerAddress } from '../world.ts'
 import { Dial, type DialListener, type DialParts } from './dial.ts'

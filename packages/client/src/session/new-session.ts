@@ -1,5 +1,5 @@
 /** Creates a session from a client's options. */
-import { juteMaxBufferDefault } from '@quorate/protocol'
+import { juteMaxBufferDefault } from '@quorate/protocol/jute/jute-reader'
 import { checkSession } from '../arguments/client-options.ts'
 import { Chroot } from '../nodes/chroot.ts'
 import type { ClientCodec } from '../codecs/codecs-by-path.ts'

@@ -1,11 +1,7 @@
 /** Tracks the ephemeral nodes that the application has created without `keep`. Nothing recreates them in a new session. */
-import {
-  type CreateMode,
-  isEphemeral,
-  type MultiOp,
-  type MultiResult,
-  OpCode,
-} from '@quorate/protocol'
+import { type CreateMode, isEphemeral } from '@quorate/protocol/client/create-mode'
+import type { MultiOp, MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 
 /** The client does not learn of nodes that others delete, so the set could grow without end. */
 const pathsMax = 100_000

@@ -1,5 +1,5 @@
 /** Replaces a lost session with a new one and restores its state. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { KeptEphemerals, UnrestoredNode } from './kept-ephemerals.ts'
 import type { Pauses } from '../connection/pauses.ts'
 import type { Session } from './session.ts'

@@ -6,7 +6,7 @@
  *    that earlier transactions are complete, while a reply proves it for the latest one too. Watches are restored relative to
  *    {@link SeenZxids.complete}.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export class SeenZxids {
   #last: Zxid

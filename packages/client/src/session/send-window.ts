@@ -9,8 +9,8 @@
  *
  * The window cannot split a call, so it also tells which calls may keep a healthy server silent while they are being sent.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Call } from '../calls/call.ts'
 import type { Clock } from '../world.ts'
 import * as LockTimes from './lock-times.ts'

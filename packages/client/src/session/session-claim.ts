@@ -1,5 +1,7 @@
 /** The client's session identity, from its options or from a server, and the connect request that presents it. */
-import type { ConnectResponse, Platform, SessionId, Zxid } from '@quorate/protocol'
+import type { ConnectResponse } from '@quorate/protocol/client/connect-records'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { connectFrame } from '../connection/connect-exchange.ts'
 import type { SessionOptions } from './session-options.ts'
 import type { SessionIdentity } from './session-state.ts'

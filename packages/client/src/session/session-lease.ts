@@ -5,8 +5,8 @@
  * 2. A handshake that shortens the timeout replaces all earlier promises.
  * 3. A lease ends when its time is read or {@link SessionLeases.check} runs, whichever is first. It then stays ended.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { defer } from '../emitter.ts'
 import type { Clock } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'

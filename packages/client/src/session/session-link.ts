@@ -11,8 +11,11 @@
  * 5. The phase describes the latest dial. Earlier ones may still compete for a new session; see {@link DialRace}.
  * 6. Retries of a failed login do not postpone giving up. The servers expire the session one timeout after the last retry.
  */
-import { assertInvariant, type MoveNotice, type WatcherEvent, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import type { WatcherEvent } from '@quorate/protocol/client/client-records'
+import type { MoveNotice } from '@quorate/protocol/client/connect-records'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Call } from '../calls/call.ts'
 import type { Connection } from '../connection/connection.ts'
 import { ReadWriteSearch } from '../connection/read-write-search.ts'

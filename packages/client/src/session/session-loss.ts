@@ -1,5 +1,5 @@
 /** Explains why a session was lost, from the client's timers, the server's reason and any pause of this process. */
-import { SessionRefusal } from '@quorate/protocol'
+import { SessionRefusal } from '@quorate/protocol/client/connect-records'
 import type { ServerAddress } from '../world.ts'
 
 /** Why a session was lost. */

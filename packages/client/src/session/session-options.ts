@@ -1,5 +1,6 @@
 /** The options, initial state and listener of a session. */
-import type { SetWatches2Request, WatcherEvent, Zxid } from '@quorate/protocol'
+import type { SetWatches2Request, WatcherEvent } from '@quorate/protocol/client/client-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Credential } from '../auth/credential.ts'
 import type { Call } from '../calls/call.ts'
 import type { ConnectionLimits, XidSequence } from '../connection/connection.ts'

@@ -7,8 +7,11 @@
  * 3. The old session itself makes these requests, on a short connection of its own. They fail once it has expired, so they cannot touch
  *    a node that another session has created at the same path since.
  */
-import { CreateMode, ErrorCode, OpCode, type SessionId } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { CallOptions } from '../calls/call.ts'
 import * as operations from '../calls/operations.ts'
 import type { CreateArguments, NodePath } from '../calls/operations.ts'

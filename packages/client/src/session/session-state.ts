@@ -1,5 +1,5 @@
 /** The state and the identity of a session. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ServerAddress } from '../connection/server-address.ts'
 
 /** The state of a client's session. */

@@ -1,5 +1,5 @@
 /** Reports a session's calls and connections to the tracer, with the session ID. */
-import { formatSessionId } from '@quorate/protocol'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import type { Call } from '../calls/call.ts'
 import type { ServerAddress } from '../connection/server-address.ts'
 import type { SessionClaim } from './session-claim.ts'

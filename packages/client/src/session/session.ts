@@ -10,8 +10,10 @@
  *    application must not continue as if it held its locks (ZOOKEEPER-4508).
  * 4. A move to another server changes the state only if the application cannot otherwise learn that it may have missed events.
  */
-import { assertInvariant, type MoveNotice, OpCode } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import type { MoveNotice } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { AuthSource, Credential } from '../auth/credential.ts'
 import { Credentials } from '../auth/credentials.ts'
 import { Call, type CallOptions, type Operation } from '../calls/call.ts'

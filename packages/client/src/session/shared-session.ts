@@ -4,8 +4,11 @@
  *
  * Each view receives a watch event once, with the path relative to its chroot, and passes it to the listeners that waited for it.
  */
-import { assertInvariant, type WatcherEvent, type WatcherType, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import type { WatcherEvent } from '@quorate/protocol/client/client-records'
+import type { WatcherType } from '@quorate/protocol/client/watch-event'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { CallOptions } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
 import { type ChangeListener, type ChangeType, changeType } from '../watches/change.ts'

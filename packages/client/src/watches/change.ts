@@ -1,5 +1,6 @@
 /** Watch events. */
-import { EventType, type Zxid } from '@quorate/protocol'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** The type of a watch event, named as in ZooKeeper. The client itself emits the three `…WatchRemoved` types after `removeWatches`. */
 export type ChangeType = Exclude<keyof typeof EventType, 'none'>

@@ -1,5 +1,7 @@
 /** The calls of one view that set and remove watches, and the listeners of those watches. */
-import { errorName, WatcherType, type Zxid } from '@quorate/protocol'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { WatcherType } from '@quorate/protocol/client/watch-event'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Caller } from '../calls/caller.ts'
 import { asOwn, type Operation } from '../calls/call.ts'
 import type { Change, ChangeListener, ChangeType } from './change.ts'

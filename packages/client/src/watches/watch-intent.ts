@@ -1,5 +1,5 @@
 /** The effect that a request is meant to have on the session's watches. */
-import type { WatcherType } from '@quorate/protocol'
+import type { WatcherType } from '@quorate/protocol/client/watch-event'
 
 export interface WatchIntent {
   readonly action: 'set' | 'remove'

@@ -16,15 +16,14 @@
  * Requests are rewritten as they are sent, so the state here follows the order in which the server executes them.
  */
 import {
-  ErrorCode,
-  EventType,
-  type JuteWriter,
-  OpCode,
   pathWatchRequest,
   type SetWatches2Request,
   type WatcherEvent,
-  WatcherType,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { asOwn, Call, type Operation } from '../calls/call.ts'
 import * as operations from '../calls/operations.ts'
 import { errorCodeOf, type ZooKeeperErrorCode } from '../zookeeper-error.ts'

@@ -11,13 +11,10 @@
  * server compares with the last zxid seen and immediately reports missed changes. For persistent watches it does not, so their owners must
  * read again after a reconnection.
  */
-import {
-  EventType,
-  type SetWatches2Request,
-  utf8Length,
-  WatcherType,
-  type Zxid,
-} from '@quorate/protocol'
+import type { SetWatches2Request } from '@quorate/protocol/client/client-records'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import { utf8Length } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ChangeType } from './change.ts'
 import type { WantedWatches } from './watch-intent.ts'
 

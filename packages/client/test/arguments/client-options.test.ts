@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { ZooKeeper, type ZooKeeperOptions } from '../../src/index.ts'
 import { FakeWorld } from '../support/fake-world.ts'
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { authPacket, OpCode } from '@quorate/protocol'
+import { authPacket } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { typesOf } from '../support/fake-world.ts'
 import { reconnected } from '../support/scripted-server.ts'
 import { settled } from '../support/settled.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, it } from 'node:test'
-import { utf8Encode } from '@quorate/protocol'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { digestMd5, type SaslExchange } from '../../src/index.ts'
 
 const challenge =

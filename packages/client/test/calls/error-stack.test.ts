@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { ZooKeeperError } from '../../src/index.ts'
 import { useConnectedClient, world, zk } from '../support/fake-client.ts'
 

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
-  encode,
-  ErrorCode,
-  multiResponse,
-  OpCode,
   type OutcomeAnswer,
-  type OutcomesRequest,
   outcomesRequest,
+  type OutcomesRequest,
   outcomesResponse,
   OutcomeState,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/outcome-records'
+import { encode } from '@quorate/protocol/jute/codec'
 import { SessionLoss } from '../../src/index.ts'
 import { type FakeLink, typesOf } from '../support/fake-world.ts'
 import { pathBody, statBody } from '../support/records.ts'

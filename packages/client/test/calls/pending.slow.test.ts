@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { ZooKeeper } from '../../src/index.ts'
 import { dataBody, statBody } from '../support/records.ts'
 import { reconnected, serve } from '../support/scripted-server.ts'

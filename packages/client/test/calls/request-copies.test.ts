@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import * as fc from 'fast-check'
 import { RequestCopies } from '../../src/calls/request-copies.ts'
 

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { createRequest } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
-  Capability,
   createdPathsProof,
-  createRequest,
-  encode,
-  ErrorCode,
-  OpCode,
   type OutcomeAnswer,
   type OutcomeQuestion,
   outcomesRequest,
   outcomesResponse,
   OutcomeState,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/outcome-records'
+import { encode } from '@quorate/protocol/jute/codec'
 import { ZooKeeper } from '../../src/index.ts'
 import { type FakeLink, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, statBody } from '../support/records.ts'

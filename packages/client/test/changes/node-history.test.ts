@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import {
-  Capability,
   ChangeFlag,
   ChangeStatus,
   ChangeType,
-  encode,
-  type HistoryPage,
   historyPage,
+  type HistoryPage,
   type HistoryRecord,
-  type HistoryRequest,
   historyRequest,
-  type SessionId,
-  utf8Encode,
-} from '@quorate/protocol'
+  type HistoryRequest,
+} from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { encode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { useClient, world, zk } from '../support/fake-client.ts'
 import { someStat } from '../support/records.ts'
 import { settled } from '../support/settled.ts'

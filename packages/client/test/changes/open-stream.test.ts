@@ -2,26 +2,24 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import {
-  Capability,
   ChangeFlag,
-  type ChangePage,
   changePage,
+  type ChangePage,
   ChangePageFlag,
   type ChangeRecord,
   ChangeRequestFlag,
   ChangeScope,
-  type ChangesRequest,
   changesRequest,
+  type ChangesRequest,
   ChangeStatus,
   ChangeType,
-  encode,
-  ErrorCode,
-  moveNotice,
-  OpCode,
   pushedChangePage,
-  utf8Encode,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/change-records'
+import { Capability, moveNotice } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { cursorText } from '../../src/changes/cursor-text.ts'
 import type { ChangeStream, ZooKeeperOptions } from '../../src/index.ts'
 import { setClient, useFakeWorld, world, zk } from '../support/fake-client.ts'

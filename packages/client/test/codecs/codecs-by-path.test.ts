@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { purePlatform, utf8Encode } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { type CodecsByPath, PathCodecs } from '../../src/codecs/codecs-by-path.ts'
 
 function codecs(choice: CodecsByPath): PathCodecs {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { purePlatform, utf8Encode } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { PathCodecs } from '../../src/codecs/codecs-by-path.ts'
 import type { CodecChoice } from '../../src/index.ts'
 import { nodePlatform } from '../../src/node/node-world.ts'

@@ -1,7 +1,9 @@
 /** Paging on a server without the extension. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { encode, getChildren2Response, OpCode } from '@quorate/protocol'
+import { getChildren2Response } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import { type ChildrenPage, ZooKeeper } from '../../src/index.ts'
 import { FakeWorld, typesOf } from '../support/fake-world.ts'
 import { someStat } from '../support/records.ts'

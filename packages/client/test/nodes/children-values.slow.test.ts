@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
-  Capability,
-  encode,
-  ErrorCode,
-  type MultiResult,
   multiRequest,
   multiResponse,
-  OpCode,
-} from '@quorate/protocol'
+  type MultiResult,
+} from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import { type Reply, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { childrenBody, someStat } from '../support/records.ts'
 import { reconnected, serve } from '../support/scripted-server.ts'

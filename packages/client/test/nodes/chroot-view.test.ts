@@ -2,16 +2,15 @@ import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import {
   createRequest,
-  encode,
-  EventType,
   getEphemeralsRequest,
   getEphemeralsResponse,
-  multiRequest,
-  OpCode,
   pathWatchRequest,
-  WatcherType,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import { encode } from '@quorate/protocol/jute/codec'
 import { ZooKeeper } from '../../src/index.ts'
 import { dataBody, pathBody } from '../support/records.ts'
 import { useClient, world, zk } from '../support/fake-client.ts'

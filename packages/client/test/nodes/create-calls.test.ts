@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
+import { creatorAcl } from '@quorate/protocol/client/acl'
 import {
-  creatorAcl,
   createRequest,
-  encode,
   getChildrenResponse,
-  OpCode,
   pathRecord,
   pathWatchRequest,
   statResponse,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import type { Reply, SeenRequest } from '../support/fake-world.ts'
 import { pathBody, someStat } from '../support/records.ts'
 import { reconnected, serve } from '../support/scripted-server.ts'

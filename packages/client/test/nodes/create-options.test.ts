@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { CreateMode, openAcl } from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { createFlags, type CreateOptions } from '../../src/nodes/create-options.ts'
 
 const modes: readonly (readonly [CreateOptions, CreateMode])[] = [

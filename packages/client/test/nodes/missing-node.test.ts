@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { ZooKeeper } from '../../src/index.ts'
 import { FakeWorld, nthXid } from '../support/fake-world.ts'
 import { settled } from '../support/settled.ts'

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
-  Capability,
-  encode,
-  ErrorCode,
   multiRequest,
   multiResponse,
   type MultiResult,
-  OpCode,
-  outcomesResponse,
-  OutcomeState,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { outcomesResponse, OutcomeState } from '@quorate/protocol/client/outcome-records'
+import { encode } from '@quorate/protocol/jute/codec'
 import type { Reply } from '../support/fake-world.ts'
 import { useClient, world, zk } from '../support/fake-client.ts'
 

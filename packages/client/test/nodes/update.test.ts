@@ -3,14 +3,14 @@ import { beforeEach, describe, it } from 'node:test'
 import {
   create2Response,
   createRequest,
-  encode,
   getDataResponse,
-  OpCode,
   setDataRequest,
-  type Stat,
   statResponse,
-  utf8Encode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { encode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Reply } from '../support/fake-world.ts'
 import { someStat } from '../support/records.ts'
 import { type Answers, reconnected, serve } from '../support/scripted-server.ts'

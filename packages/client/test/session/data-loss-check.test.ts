@@ -1,7 +1,10 @@
 /** The session with which a client that is turned away looks for a loss of data. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { encode, multiResponse, OpCode, saslToken } from '@quorate/protocol'
+import { saslToken } from '@quorate/protocol/client/client-records'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import { type SaslExchange, ZooKeeper } from '../../src/index.ts'
 import { useFakeWorld, world } from '../support/fake-client.ts'
 import { pathBody, statBody } from '../support/records.ts'

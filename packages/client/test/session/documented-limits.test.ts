@@ -1,7 +1,8 @@
 /** Each number in docs/recipes/fencing.md, from both sides, with the default timeout of 30 seconds. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { encode, pathRecord } from '@quorate/protocol'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { encode } from '@quorate/protocol/jute/codec'
 import { useClient, world, zk } from '../support/fake-client.ts'
 import type { SeenRequest } from '../support/fake-world.ts'
 import { leaseOn, quorate, read, serve, start, write } from '../support/slow-server.ts'

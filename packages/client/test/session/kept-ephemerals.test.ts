@@ -1,21 +1,18 @@
 /** Kept ephemeral nodes that are written or deleted as the session is lost, or while they are being restored. */
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
+import { createRequest, saslToken, statResponse } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { type MultiOp, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
-  Capability,
-  createRequest,
-  encode,
-  ErrorCode,
-  type MultiOp,
-  multiResponse,
   type OutcomeAnswer,
   outcomesRequest,
   outcomesResponse,
-  OpCode,
   OutcomeState,
-  saslToken,
-  statResponse,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/outcome-records'
+import { encode } from '@quorate/protocol/jute/codec'
 import { type SaslExchange, type SessionRenewal, ZooKeeper } from '../../src/index.ts'
 import { type Reply, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { pathBody, someStat, statBody } from '../support/records.ts'

@@ -1,16 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import {
-  Capability,
-  encode,
-  ErrorCode,
-  EventType,
-  moveNotice,
-  OpCode,
-  saslToken,
-  setWatches2Request,
-  Xid,
-} from '@quorate/protocol'
+import { saslToken, setWatches2Request } from '@quorate/protocol/client/client-records'
+import { Capability, moveNotice } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { encode } from '@quorate/protocol/jute/codec'
 import * as fc from 'fast-check'
 import { useInvariants } from '../../../../harness/invariants.ts'
 import { ZooKeeper, type ZooKeeperOptions } from '../../src/index.ts'

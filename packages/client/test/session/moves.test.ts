@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
-import {
-  EventType,
-  OpCode,
-  pathWatchRequest,
-  type SessionId,
-  utf8Encode,
-  Xid,
-} from '@quorate/protocol'
+import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { SessionLoss, ZooKeeper } from '../../src/index.ts'
 import { FakeWorld, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, statBody } from '../support/records.ts'

@@ -3,15 +3,15 @@ import { describe, it } from 'node:test'
 import {
   addWatchRequest,
   createRequest,
-  encode,
-  ErrorCode,
-  EventType,
-  multiResponse,
-  OpCode,
   pathWatchRequest,
   setWatches2Request,
   statResponse,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { encode } from '@quorate/protocol/jute/codec'
 import {
   type OnExpired,
   SessionLoss,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { ErrorCode, OpCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { useClient, world, zk } from '../support/fake-client.ts'
 import { leaseOn, quorate, read, serve, start, write } from '../support/slow-server.ts'
 

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate as microtasksDone } from 'node:timers/promises'
-import { Capability, encode, OpCode, pathRecord, saslToken } from '@quorate/protocol'
+import { pathRecord, saslToken } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import { setClient, useClient, world, zk } from '../support/fake-client.ts'
 import { type GrantedSession, type SeenRequest, typesOf } from '../support/fake-world.ts'
 

@@ -1,16 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import {
-  encode,
-  ErrorCode,
-  moveNotice,
-  OpCode,
-  saslToken,
-  type SessionId,
-  Xid,
-} from '@quorate/protocol'
+import { saslToken } from '@quorate/protocol/client/client-records'
+import { moveNotice } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ZooKeeperOptions } from '../../src/index.ts'
-import { callerOf } from '../../src/internal-core.ts'
+import { callerOf } from '../../src/calls/caller.ts'
 import { setClient, useClient, world, zk } from '../support/fake-client.ts'
 import { typesOf } from '../support/fake-world.ts'
 import { settled } from '../support/settled.ts'

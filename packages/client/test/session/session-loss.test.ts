@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { SessionRefusal } from '@quorate/protocol'
+import { SessionRefusal } from '@quorate/protocol/client/connect-records'
 import { SessionLoss } from '../../src/index.ts'
 import type { SessionLossEvidence } from '../../src/session/session-loss.ts'
 

@@ -4,13 +4,13 @@ import {
   addWatchRequest,
   authPacket,
   createRequest,
-  ErrorCode,
-  EventType,
-  OpCode,
   pathWatchRequest,
-  setWatchesRequest,
   setWatches2Request,
-} from '@quorate/protocol'
+  setWatchesRequest,
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import { frame } from '../../../../harness/frames.ts'
 import { type StateChange, ZooKeeper } from '../../src/index.ts'
 import { eventFrame, replyFrame, nthXid, typesOf } from '../support/fake-world.ts'

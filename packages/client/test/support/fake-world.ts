@@ -3,22 +3,21 @@
  * happens by itself, so every run is the same.
  */
 import { setImmediate as microtasksDone } from 'node:timers/promises'
+import { watcherEvent } from '@quorate/protocol/client/client-records'
 import {
   Capability,
-  type Codec,
   connectRequest,
   type ConnectRequest,
   connectResponse,
-  encode,
-  JuteReader,
   type OutcomeTerms,
-  purePlatform,
   replyHeader,
   requestHeader,
-  type SessionId,
-  watcherEvent,
-} from '@quorate/protocol'
-import { ownSessionXidMin } from '@quorate/protocol/internal'
+} from '@quorate/protocol/client/connect-records'
+import { type Codec, encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { ownSessionXidMin } from '@quorate/protocol/client/xid-ranges'
 import { frame, FrameReader } from '../../../../harness/frames.ts'
 import type { Alarm, Clock, Link, LinkListener, ServerAddress, World } from '../../src/index.ts'
 

@@ -7,26 +7,26 @@
  */
 import {
   addWatchRequest,
-  type Codec,
-  connectRequest,
-  connectResponse,
-  encode,
-  ErrorCode,
-  EventType,
   getDataResponse,
-  JuteReader,
-  OpCode,
   pathWatchRequest,
-  requestHeader,
-  type SessionId,
   setDataRequest,
   setWatches2Request,
   type SetWatches2Request,
   setWatchesRequest,
-  type Stat,
   statResponse,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import {
+  connectRequest,
+  connectResponse,
+  requestHeader,
+} from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { type Codec, encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { frame } from '../../../../harness/frames.ts'
 import type { Link, LinkListener, Transport } from '../../src/index.ts'
 import { eventFrame, replyFrame } from './fake-world.ts'

@@ -1,13 +1,13 @@
 /** Bodies of replies. */
 import {
-  encode,
   getChildrenResponse,
   getDataResponse,
   pathRecord,
-  type Stat,
   statResponse,
-  utf8Encode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { encode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 
 export const someStat: Stat = {
   czxid: 1,

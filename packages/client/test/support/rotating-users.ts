@@ -1,6 +1,11 @@
 /** Real servers with stored users, whose passwords a test can change. */
-import { digestId } from '@quorate/protocol'
-import { accessAcl, accessPath, type AccessRules, formatAccess } from '@quorate/replica/internal'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import {
+  accessAcl,
+  accessPath,
+  type AccessRules,
+  formatAccess,
+} from '@quorate/replica/access/access-rules'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { grant, password, user } from '../../../replica/test/access/rules-fixture.ts'
 

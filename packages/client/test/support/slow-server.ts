@@ -1,6 +1,8 @@
 /** Plays a Quorate server that answers the requests of `zk` in order, and slowly. */
 import assert from 'node:assert/strict'
-import { Capability, ErrorCode, OpCode } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { world, zk } from './fake-client.ts'
 import type { GrantedSession, SeenRequest } from './fake-world.ts'
 

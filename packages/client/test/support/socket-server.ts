@@ -1,6 +1,7 @@
 /** A server that takes every session and answers every read of data, over a socket of Node's. */
 import type { Socket } from 'node:net'
-import { OpCode, pathWatchRequest } from '@quorate/protocol'
+import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { FakeLink, replyFrame } from './fake-world.ts'
 import { dataBody } from './records.ts'
 

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import {
-  ErrorCode,
-  EventType,
-  OpCode,
   pathWatchRequest,
   setWatchesRequest,
-  WatcherType,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
 import type { Reply, SeenRequest } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
 import { reconnected, serve } from '../support/scripted-server.ts'

@@ -1,7 +1,10 @@
 /** The requests that restore watches on a new connection can be refused by a busy server, or lost with the connection. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { ErrorCode, EventType, OpCode, setWatchesRequest } from '@quorate/protocol'
+import { setWatchesRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import { ZooKeeper } from '../../src/index.ts'
 import { FakeWorld } from '../support/fake-world.ts'
 import { dataBody } from '../support/records.ts'

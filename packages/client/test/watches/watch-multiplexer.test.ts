@@ -2,15 +2,13 @@
 import assert from 'node:assert/strict'
 import { beforeEach, it } from 'node:test'
 import {
-  AddWatchMode,
   addWatchRequest,
-  ErrorCode,
-  EventType,
-  OpCode,
   pathWatchRequest,
-  WatcherType,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { AddWatchMode, EventType, WatcherType } from '@quorate/protocol/client/watch-event'
 import type { Change } from '../../src/index.ts'
 import type { SeenRequest } from '../support/fake-world.ts'
 import { dataBody } from '../support/records.ts'

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { encode, EventType, setWatches2Request, WatcherType } from '@quorate/protocol'
+import { setWatches2Request } from '@quorate/protocol/client/client-records'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import { encode } from '@quorate/protocol/jute/codec'
 import type { ChangeListener } from '../../src/watches/change.ts'
 import { type WatchKind, WatchRegistry } from '../../src/watches/watch-registry.ts'
 

@@ -1,7 +1,7 @@
 /** What an agent needs from the server, or from the simulator, that hosts it. */
 import type { Clock, ZooKeeper } from '@quorate/client/core'
-import type { Membership } from '@quorate/consensus'
-import type { GroupHealth } from '@quorate/consensus/internal'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { GroupHealth } from '@quorate/consensus/quorum/health'
 import type { Policy } from '../autopilot/policy.ts'
 
 /** A follower or observer that is connected to the leader. */

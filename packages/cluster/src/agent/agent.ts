@@ -5,7 +5,7 @@
  * an agent that has lost the leadership without knowing it can do no harm. At most one evaluation runs at a time.
  */
 import type { Alarm } from '@quorate/client/core'
-import { ensembleTolerance } from '@quorate/consensus/internal'
+import { ensembleTolerance } from '@quorate/consensus/quorum/health'
 import { decide } from '../autopilot/decide.ts'
 import { isPromotionDue } from '../autopilot/growth.ts'
 import { failureTolerance } from '../autopilot/safety.ts'

@@ -1,6 +1,7 @@
 /** Turns the leader's reports, which describe one moment, into durations. One tracker serves one term, so the timers restart with each leader. */
-import { HierarchicalQuorums, type Membership } from '@quorate/consensus'
-import type { GroupHealth } from '@quorate/consensus/internal'
+import { HierarchicalQuorums } from '@quorate/consensus/quorum/hierarchical-quorums'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { GroupHealth } from '@quorate/consensus/quorum/health'
 import type { ClusterView, MemberView } from '../autopilot/view.ts'
 import { hasAgent, recordOf, type RegistryState } from '../registry/registry-state.ts'
 import type { AgentOptions, LeaderReport, PeerReport } from './agent-ports.ts'

@@ -1,5 +1,7 @@
 /** Derives what an agent needs to know about its peers from the status of the consensus engine. */
-import { type EngineStatus, type MembershipStore, serverOfLearner } from '@quorate/consensus'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import { serverOfLearner } from '@quorate/consensus/parts/peers/diskless-id'
 import type { LeaderReport } from './agent-ports.ts'
 
 /**

@@ -1,5 +1,6 @@
 /** This server's copy of the registry. Reading it needs no session, and it is parsed only when it has changed. */
-import { spanEquals, utf8Decode } from '@quorate/protocol'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { ClusterError } from '../cluster-error.ts'
 import { parseRegistry, registryPath } from '../registry/registry-format.ts'
 import type { RegistryState } from '../registry/registry-state.ts'

@@ -1,5 +1,5 @@
 /** The leader's part of the agent, for one term: it keeps the registry current and carries out what `decide` returns. */
-import { formatServerLine } from '@quorate/consensus'
+import { formatServerLine } from '@quorate/consensus/quorum/server-line'
 import { decide } from '../autopilot/decide.ts'
 import { isGrowing } from '../autopilot/growth.ts'
 import { planLeave } from '../autopilot/plan-leave.ts'

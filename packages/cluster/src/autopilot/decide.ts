@@ -11,7 +11,7 @@
  * Rules propose changes in order of urgency, and the first safe one is taken. The reason of a wait contains no running time, so that it
  * can be logged whenever it differs.
  */
-import { sparesNeeded } from '@quorate/consensus/internal'
+import { sparesNeeded } from '@quorate/consensus/quorum/health'
 import type { Policy } from './policy.ts'
 import { failureTolerance, objectionTo, votersOf } from './safety.ts'
 import type { Action, Change, Step, Wait, WaitCode } from './step.ts'

@@ -1,6 +1,6 @@
 /** When an ensemble that has too few voters can grow. */
-import type { Membership } from '@quorate/consensus'
-import { sparesNeeded } from '@quorate/consensus/internal'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { sparesNeeded } from '@quorate/consensus/quorum/health'
 import { recordOf, type RegistryState } from '../registry/registry-state.ts'
 import type { Policy } from './policy.ts'
 import type { ClusterView } from './view.ts'

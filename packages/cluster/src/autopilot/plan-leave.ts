@@ -1,5 +1,5 @@
 /** Predicts a departure by running autopilot on the view, so a dry run and the departure itself follow the same rules. */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { decide } from './decide.ts'
 import type { Policy } from './policy.ts'
 import { groupObjectionTo, viewAfter } from './safety.ts'

@@ -1,5 +1,5 @@
 /** The safety check that every change passes, whether autopilot chose it or an operator asked for it. */
-import { majorityOf, toleranceOf } from '@quorate/consensus/internal'
+import { majorityOf, toleranceOf } from '@quorate/consensus/quorum/health'
 import type { Change } from './step.ts'
 import type { ClusterView, MemberView } from './view.ts'
 

@@ -1,5 +1,5 @@
 /** The output of autopilot. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** `remove` applies only to observers: a voter is demoted first. `transfer` makes `serverId` the leader. */
 export type Action = 'promote' | 'demote' | 'remove' | 'transfer'

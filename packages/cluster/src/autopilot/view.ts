@@ -1,6 +1,6 @@
 /** The input of autopilot: what a leader knows about its ensemble at one moment. All durations restart with each leader. */
-import type { GroupHealth } from '@quorate/consensus/internal'
-import type { Zxid } from '@quorate/protocol'
+import type { GroupHealth } from '@quorate/consensus/quorum/health'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export interface MemberView {
   readonly id: number

@@ -1,6 +1,8 @@
 /** Where the members of a configuration answer the join protocol. */
-import { type Member, type Membership, parseMembership } from '@quorate/consensus'
-import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol/peer/host-port'
 
 export interface AddressChoice {
   /** Whether the caller dials TLS ports. Default: false. */

@@ -1,6 +1,6 @@
 /** The calling side of the join protocol. */
 import type { Clock, Transport } from '@quorate/client/core'
-import { formatHostPort, type HostPort } from '@quorate/protocol'
+import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
 import { JoinError, type JoinErrorCode } from './join-error.ts'
 import { type ClusterReply, type ClusterRequest, isReply } from './messages.ts'
 import { isText, oneOf, optional, parseJson, shape } from '../json-shapes.ts'

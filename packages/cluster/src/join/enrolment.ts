@@ -7,8 +7,9 @@
  * 4. The data of a removed member is set aside only after an authenticated member of its ensemble has confirmed the removal.
  * 5. An ensemble is created only if no join address, former member or notice points to one that exists (`founder-watch.ts`).
  */
-import { type Membership, membershipOf, parseServerLine } from '@quorate/consensus'
-import { formatHostPort, type HostPort } from '@quorate/protocol'
+import { type Membership, membershipOf } from '@quorate/consensus/quorum/membership'
+import { parseServerLine } from '@quorate/consensus/quorum/server-line'
+import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
 import { type AddressChoice, distinct, membershipOfText } from './addresses.ts'
 import { type Answer, describeAnswers, type JoinCaller } from './caller.ts'
 import { noticeWaitMs } from './founder-watch.ts'

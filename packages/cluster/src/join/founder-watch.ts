@@ -10,8 +10,10 @@
  *
  * Both records are updated before a joining server learns that it was admitted, and are deleted before a running founder leaves.
  */
-import { formatServerLine, type Member, type Membership, parseServerLine } from '@quorate/consensus'
-import { formatHostPort, type HostPort } from '@quorate/protocol'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { formatServerLine, parseServerLine } from '@quorate/consensus/quorum/server-line'
+import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
 import type { Agent } from '../agent/agent.ts'
 import { withFounder } from '../registry/registry-state.ts'
 import { joinAddressOf, otherAddresses } from './addresses.ts'

@@ -1,5 +1,5 @@
 /** The errors of joining and leaving. */
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 export type JoinErrorCode =
   /** The other server has another join secret, or does not trust the certificate. */

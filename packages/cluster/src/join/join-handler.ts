@@ -1,13 +1,10 @@
 /** Adds a server to the ensemble as an observer. Any serving member can do this, and the request can be repeated at any point. */
 import { type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import {
-  formatServerLine,
-  type Member,
-  type Membership,
-  MembershipError,
-  parseServerLine,
-} from '@quorate/consensus'
-import { formatHostPort, isWildcardHost } from '@quorate/protocol'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { MembershipError } from '@quorate/consensus/quorum/membership-error'
+import { formatServerLine, parseServerLine } from '@quorate/consensus/quorum/server-line'
+import { formatHostPort, isWildcardHost } from '@quorate/protocol/peer/host-port'
 import { ClusterError } from '../cluster-error.ts'
 import { reserveId } from '../registry/id-allocation.ts'
 import type { Registry } from '../registry/registry.ts'

@@ -1,7 +1,7 @@
 /** Removes a member: asks the leader whether that is safe, drains the member, has the leader remove it, and waits until it is gone. */
-import type { Membership } from '@quorate/consensus'
-import { labelsIn } from '@quorate/consensus/internal'
-import type { HostPort } from '@quorate/protocol'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import {
   type AddressChoice,
   distinct,

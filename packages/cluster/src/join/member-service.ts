@@ -1,7 +1,7 @@
 /** What a running member does for joining and leaving: it answers requests, and notices its own removal. */
 import type { ZooKeeper } from '@quorate/client/core'
-import type { Membership } from '@quorate/consensus'
-import type { HostPort } from '@quorate/protocol'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type { AutopilotStatus } from '../agent/autopilot-status.ts'
 import type { LeavePlan } from '../autopilot/step.ts'
 import type { Registry } from '../registry/registry.ts'

@@ -1,6 +1,6 @@
 /** Whether a server still belongs to its ensemble. */
-import type { Membership } from '@quorate/consensus'
-import { formatHostPort, type HostPort } from '@quorate/protocol'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
 import { recordOf, type RegistryState } from '../registry/registry-state.ts'
 import { type AddressChoice, distinct, membershipOfText, otherAddresses } from './addresses.ts'
 import type { Answer, JoinCaller } from './caller.ts'

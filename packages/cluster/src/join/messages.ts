@@ -1,5 +1,5 @@
 /** The requests and replies of the join protocol. Every request can be repeated without further effect. */
-import type { HostPort } from '@quorate/protocol'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type { Applicant } from '../registry/id-allocation.ts'
 import {
   isSessionSecret,

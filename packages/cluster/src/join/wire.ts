@@ -9,7 +9,9 @@
  * Each frame is a 32-bit length and that many bytes of JSON. The secret is never sent, a proof is valid for one connection and one
  * direction, and the server proves nothing to a caller that has not proved itself.
  */
-import { readInt32, secretTextsEqual, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { ClusterReply } from './messages.ts'
 import { type Check, isCount, isName, isText, parseJson, shape } from '../json-shapes.ts'
 

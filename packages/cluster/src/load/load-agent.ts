@@ -3,9 +3,9 @@
  * connections to new servers. On the leader it also publishes the wanted number of observers.
  */
 import { type Alarm, readAcl, type ZooKeeper } from '@quorate/client/core'
-import { lenientText } from '@quorate/client/internal-core'
-import type { Membership } from '@quorate/consensus'
-import { utf8Decode } from '@quorate/protocol'
+import { lenientText } from '@quorate/client/codecs/value-codec'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { AgentPorts, LeaderReport } from '../agent/agent-ports.ts'
 import { type RegistryState, withDecision } from '../registry/registry-state.ts'
 import type { Registry } from '../registry/registry.ts'

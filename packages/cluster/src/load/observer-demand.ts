@@ -7,8 +7,8 @@
  *    A decrease therefore never follows an increase within the cooldown.
  * 4. It depends on the total load and not on the observers that exist, so slow or failed starts do not inflate it.
  */
-import type { Membership } from '@quorate/consensus'
-import { assertInvariant } from '@quorate/protocol'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { LoadTable } from './load-table.ts'
 
 export interface LoadPolicy {

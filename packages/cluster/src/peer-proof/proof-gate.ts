@@ -11,12 +11,12 @@ import type {
   Clock,
   Dialling,
   DialListener,
-  LogCode,
   PeerLink,
   PeerLinkListener,
-} from '@quorate/consensus'
-import type { LogSink } from '@quorate/consensus/internal'
-import { assertInvariant } from '@quorate/protocol'
+} from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { parseJson } from '../json-shapes.ts'
 import {
   type Call,

@@ -10,8 +10,9 @@
  * The first line can be replayed, so it admits nobody. It selects a key, and denies unknown callers a proof to guess the secret from.
  * To Apache ZooKeeper and earlier releases, it announces an oversized packet or an unknown question, so they close the connection.
  */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { assertInvariant, utf8Decode, utf8Encode } from '@quorate/protocol'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
   type Check,
   isCount,

@@ -1,6 +1,6 @@
 /** What a server proves on its links, what it demands of its peers, and what it has learned about them. */
-import type { PeerLink } from '@quorate/consensus'
-import { secretTextsEqual } from '@quorate/protocol'
+import type { PeerLink } from '@quorate/consensus/engine/peer-link'
+import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
 
 export interface ProofCipher {
   /** An unpredictable value of at most 63 letters and digits. */

@@ -5,8 +5,9 @@
  * 2. A link without a proof never lifts the requirement. It only makes this member ask the others, by the authenticated join protocol,
  *    whether one of them runs an earlier release.
  */
-import type { DialListener, LogCode } from '@quorate/consensus'
-import type { LogSink } from '@quorate/consensus/internal'
+import type { DialListener } from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
 import { otherAddresses } from '../join/addresses.ts'
 import type { Answer } from '../join/caller.ts'
 import type { MemberServiceOptions, MemberServicePorts } from '../join/member-service.ts'

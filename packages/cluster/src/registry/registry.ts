@@ -1,6 +1,7 @@
 /** Reads and changes the registry through a superuser's client. Every change is a compare-and-set of one znode. */
 import { readAcl, type ZooKeeper } from '@quorate/client/core'
-import { hasCode, lenientText, unless } from '@quorate/client/internal-core'
+import { lenientText } from '@quorate/client/codecs/value-codec'
+import { hasCode, unless } from '@quorate/client/zookeeper-error'
 import { ClusterError } from '../cluster-error.ts'
 import { clusterPath, formatRegistry, parseRegistry, registryPath } from './registry-format.ts'
 import { emptyRegistry, type RegistryState } from './registry-state.ts'

@@ -2,19 +2,16 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { digestId, ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { type Membership, parseMembership, withVersion } from '@quorate/consensus'
-import { utf8Encode } from '@quorate/protocol'
+import { type Membership, withVersion } from '@quorate/consensus/quorum/membership'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { startInMemoryServer } from '@quorate/testkit'
-import {
-  Agent,
-  type AgentEvent,
-  type AgentOptions,
-  type AgentPorts,
-  Registry,
-  registryPath,
-  reserveId,
-  withMember,
-} from '../../src/index.ts'
+import type { AgentEvent, AgentOptions, AgentPorts } from '../../src/agent/agent-ports.ts'
+import { Agent } from '../../src/agent/agent.ts'
+import { reserveId } from '../../src/registry/id-allocation.ts'
+import { registryPath } from '../../src/registry/registry-format.ts'
+import { withMember } from '../../src/registry/registry-state.ts'
+import { Registry } from '../../src/registry/registry.ts'
 
 const policy = {
   enabled: true,

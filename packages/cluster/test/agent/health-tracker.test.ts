@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type LearnerStatus, parseMembership } from '@quorate/consensus'
+import type { LearnerStatus } from '@quorate/consensus/engine/engine'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { HealthTracker } from '../../src/agent/health-tracker.ts'
 import { leaderReportOf } from '../../src/agent/leader-report.ts'
 import { defaultPolicy } from '../../src/autopilot/policy.ts'

@@ -2,14 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { viewAfter } from '../../src/autopilot/safety.ts'
-import {
-  type Change,
-  type ClusterView,
-  decide,
-  type MemberView,
-  planLeave,
-  type Policy,
-} from '../../src/index.ts'
+import { decide } from '../../src/autopilot/decide.ts'
+import { planLeave } from '../../src/autopilot/plan-leave.ts'
+import type { Policy } from '../../src/autopilot/policy.ts'
+import type { Change } from '../../src/autopilot/step.ts'
+import type { ClusterView, MemberView } from '../../src/autopilot/view.ts'
 import { policy as base, viewOf } from './views.ts'
 
 const runs = { numRuns: Number(process.env['AUTOPILOT_RUNS'] ?? 1_500) }

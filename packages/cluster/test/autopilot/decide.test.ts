@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ClusterView, decide, planLeave, type Policy } from '../../src/index.ts'
+import { decide } from '../../src/autopilot/decide.ts'
+import { planLeave } from '../../src/autopilot/plan-leave.ts'
+import type { Policy } from '../../src/autopilot/policy.ts'
+import type { ClusterView } from '../../src/autopilot/view.ts'
 import { course, describe, policy, viewOf } from './views.ts'
 
 type Case = [name: string, view: string, steps: string, Partial<Policy>?, Partial<ClusterView>?]

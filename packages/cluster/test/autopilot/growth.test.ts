@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { isGrowing, isPromotionDue } from '../../src/autopilot/growth.ts'
-import { emptyRegistry, type MemberRecord, type Policy } from '../../src/index.ts'
+import type { Policy } from '../../src/autopilot/policy.ts'
+import { emptyRegistry, type MemberRecord } from '../../src/registry/registry-state.ts'
 import { policy, viewOf } from './views.ts'
 
 function growing(texts: readonly string[], rest: Partial<Policy> = {}, votersMin = 1): string[] {

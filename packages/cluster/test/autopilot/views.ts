@@ -1,12 +1,8 @@
 /** Short notations for views and steps. */
-import {
-  type ClusterView,
-  decide,
-  defaultPolicy,
-  type MemberView,
-  type Policy,
-  type Step,
-} from '../../src/index.ts'
+import { decide } from '../../src/autopilot/decide.ts'
+import { defaultPolicy, type Policy } from '../../src/autopilot/policy.ts'
+import type { Step } from '../../src/autopilot/step.ts'
+import type { ClusterView, MemberView } from '../../src/autopilot/view.ts'
 import { viewAfter } from '../../src/autopilot/safety.ts'
 
 export const policy: Policy = { ...defaultPolicy, enabled: true }

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { test } from 'node:test'
-import { type Membership, parseMembership } from '@quorate/consensus'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import {
-  type ClusterReply,
-  emptyRegistry,
-  type Enrolled,
   enrol,
+  type Enrolled,
   type EnrolmentOptions,
   type IdentityStore,
-  type MemberReply,
-  type ServerIdentity,
-} from '../../src/index.ts'
+} from '../../src/join/enrolment.ts'
+import type { ServerIdentity } from '../../src/join/identity.ts'
+import type { ClusterReply, MemberReply } from '../../src/join/messages.ts'
+import { emptyRegistry } from '../../src/registry/registry-state.ts'
 import { isRemoved } from '../../src/join/membership-check.ts'
 import { JoinNetwork } from './join-network.ts'
 

@@ -1,12 +1,9 @@
 /** Servers that speak the join protocol in memory, one byte at a time. Pauses take no real time. */
 import { createHmac, randomUUID } from 'node:crypto'
 import type { Transport } from '@quorate/client/core'
-import {
-  type AcceptorPorts,
-  JoinAcceptor,
-  JoinCaller,
-  type JoinCredential,
-} from '../../src/index.ts'
+import { type AcceptorPorts, JoinAcceptor } from '../../src/join/acceptor.ts'
+import { JoinCaller } from '../../src/join/caller.ts'
+import type { JoinCredential } from '../../src/join/wire.ts'
 
 export const secret = 'the secret of the test cluster'
 

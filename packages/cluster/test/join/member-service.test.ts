@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
-import { MemberService } from '../../src/index.ts'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import { MemberService } from '../../src/join/member-service.ts'
 
 function membership(version: number, ...hosts: readonly (string | undefined)[]) {
   const lines = hosts.flatMap((host, i) => (host ? [`server.${i + 1}=${host}:2888:3888`] : []))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { createHmac, randomUUID } from 'node:crypto'
 import { test } from 'node:test'
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import * as fc from 'fast-check'
 import { handshakesMax, ProofGate } from '../../src/peer-proof/proof-gate.ts'
 import { ProofPolicy, type ProofPolicyOptions } from '../../src/peer-proof/proof-policy.ts'

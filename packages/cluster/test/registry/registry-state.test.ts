@@ -2,24 +2,19 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
+import { ClusterError } from '../../src/cluster-error.ts'
+import { type Applicant, type IdUse, reserveId } from '../../src/registry/id-allocation.ts'
+import { isRetired, reconciled, withIdentity } from '../../src/registry/reconcile.ts'
+import { formatRegistry, parseRegistry } from '../../src/registry/registry-format.ts'
 import {
-  type Applicant,
-  ClusterError,
   decisionsMax,
   emptyRegistry,
-  formatRegistry,
-  type IdUse,
-  isRetired,
-  parseRegistry,
-  reconciled,
   type RegistryState,
-  reserveId,
   retiredMax,
   withDecision,
-  withIdentity,
   withLeaving,
   withRetired,
-} from '../../src/index.ts'
+} from '../../src/registry/registry-state.ts'
 
 const fixture = readFileSync(new URL('registry-format-1.json', import.meta.url), 'utf8')
 const stored = parseRegistry(fixture)

@@ -1,5 +1,5 @@
 /** `4lw.commands.whitelist`. As in Apache ZooKeeper, spaces around a word are ignored, case matters, and srvr is always allowed. */
-import { nearestWord } from '@quorate/protocol/internal'
+import { nearestWord } from '@quorate/protocol/platform/nearest-word'
 import { fourLetterWords, isKeeperWord, keeperControlWords, keeperWords } from './words.ts'
 import { describeSource } from '../problems/config-problem.ts'
 import { commaList } from '../values/config-value.ts'

@@ -1,6 +1,6 @@
 /** Resolves the client address from zoo.cfg, from the server's `server.N` line, or from both if they agree. */
 import { isIP, isIPv6, SocketAddress } from 'node:net'
-import type { Member } from '@quorate/consensus'
+import type { Member } from '@quorate/consensus/quorum/member'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import type { FoundMembership } from '../membership/membership.ts'
 import type { RawSetting } from '../settings/raw-setting.ts'

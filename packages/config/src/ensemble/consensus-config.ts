@@ -1,5 +1,6 @@
 /** The consensus engine that a configuration selects, and the settings that only some engines support. */
-import { type ConsensusName, isClusterId } from '@quorate/consensus'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import { isClusterId } from '@quorate/consensus/engine/hard-state'
 import { ConfigError } from '../problems/config-problem.ts'
 import type { FoundMembership } from '../membership/membership.ts'
 import { describeSetting } from '../settings/raw-setting.ts'

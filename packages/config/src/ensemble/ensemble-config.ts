@@ -1,8 +1,10 @@
 /** What a server needs to know to be a member of an ensemble. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { MemberIdentity } from '@quorate/cluster'
-import { type ConsensusName, type Member, zabDefaults, type ZabOptions } from '@quorate/consensus'
+import type { MemberIdentity } from '@quorate/cluster/join/identity'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { zabDefaults, type ZabOptions } from '@quorate/consensus/zab/zab-ports'
 import type { MembershipFiles } from '../membership/membership-files.ts'
 import { ConfigError } from '../problems/config-problem.ts'
 import { hasDatabase } from '../storage/directories.ts'

@@ -1,5 +1,5 @@
 /** All configuration keys: the one table that parsing, messages and the reference page are made from. */
-import { nearestWord } from '@quorate/protocol/internal'
+import { nearestWord } from '@quorate/protocol/platform/nearest-word'
 import { adminKeys } from './admin-keys.ts'
 import { autopilotKeys } from './autopilot-keys.ts'
 import { autoscaleKeys } from './autoscale-keys.ts'

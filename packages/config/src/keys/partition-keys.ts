@@ -1,5 +1,5 @@
 /** Keys for partitioning the tree over several consensus groups. */
-import { groupCountMax, partitionDefaults } from '@quorate/partition/settings'
+import { groupCountMax, partitionDefaults } from '@quorate/partition/model/settings'
 import { type ConfigKey, integer, keysOf, list, milliseconds, onOff, text } from './config-key.ts'
 
 export const partitionKeys: readonly ConfigKey[] = keysOf('quorum', [

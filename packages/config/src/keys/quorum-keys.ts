@@ -1,5 +1,5 @@
 /** Keys of ensembles. Those without effect are listed too, so that they are not reported as unknown. */
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import {
   choice,
   type ConfigKey,

@@ -7,8 +7,8 @@
  * Lines are sorted and joined with LF, without a final one. `dynamicConfigFile` may give another name. The part after its last dot is the
  * version if it is a hexadecimal number. Otherwise the version is 0.
  */
-import type { Membership } from '@quorate/consensus'
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { ConfigError } from '../problems/config-problem.ts'
 import { shownName, withoutJoinedSecret } from '../problems/secrets.ts'
 import { bareValue } from '../values/value-decoration.ts'

@@ -1,5 +1,5 @@
 /** Where an ensemble's membership was read from, and where later configurations are stored. */
-import type { Membership } from '@quorate/consensus'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 
 /** The files in `dataDir` of a server that has joined or bootstrapped. */
 export const identityFileName = 'identity.json'

@@ -1,14 +1,10 @@
 /** Builds a membership from the lines of a configuration file. Errors name the file and the line. */
-import {
-  checkedAddresses,
-  type Member,
-  type Membership,
-  MembershipError,
-  membershipOf,
-  parseId,
-  parseServerLine,
-} from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { type Membership, membershipOf } from '@quorate/consensus/quorum/membership'
+import { MembershipError } from '@quorate/consensus/quorum/membership-error'
+import { checkedAddresses, parseId } from '@quorate/consensus/quorum/parse-membership'
+import { parseServerLine } from '@quorate/consensus/quorum/server-line'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import type { RawSetting } from '../settings/raw-setting.ts'
 

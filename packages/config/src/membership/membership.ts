@@ -2,7 +2,8 @@
  * Finds the membership in zoo.cfg, or in the file that `dynamicConfigFile` names. Validation, and the choice between an ensemble and a
  * standalone server, follow Apache ZooKeeper's QuorumPeerConfig.
  */
-import type { Member, Membership } from '@quorate/consensus'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import { parseDynamicFile } from './dynamic-file.ts'
 import { membershipOfLines } from './membership-lines.ts'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'

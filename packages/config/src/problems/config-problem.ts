@@ -1,5 +1,5 @@
 /** Errors and warnings about a configuration. */
-import { CodedError, recogniseCopies } from '@quorate/protocol/internal'
+import { CodedError, recogniseCopies } from '@quorate/protocol/platform/coded-error'
 import { withoutSecrets } from './secrets.ts'
 
 /** Where a value came from. */

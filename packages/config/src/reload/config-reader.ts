@@ -1,6 +1,6 @@
 /** Resolves the configuration of a running server on a thread, because that reads files and the data directory, whose disk may stall. */
 import { Worker } from 'node:worker_threads'
-import { entryUrl } from '@quorate/protocol/internal'
+import { entryUrl } from '@quorate/protocol/platform/entry-point'
 import { ConfigError } from '../problems/config-problem.ts'
 import type { ConfigSources, ConfigState } from '../server-config.ts'
 

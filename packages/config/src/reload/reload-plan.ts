@@ -5,7 +5,7 @@
  * 2. A key has changed if both its text and its effective value differ. Derived defaults and other spellings are therefore not reported.
  * 3. What the server itself writes to its files in a reconfiguration is not a change.
  */
-import type { Membership } from '@quorate/consensus'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import { findKey } from '../keys/config-keys.ts'
 import { ConfigError, type ConfigNotice } from '../problems/config-problem.ts'
 import { hidden } from '../problems/secrets.ts'

@@ -1,6 +1,6 @@
 /** The settings of a member's cluster agent. */
-import type { Policy } from '@quorate/cluster'
-import { contactTicks } from '@quorate/consensus/internal'
+import type { Policy } from '@quorate/cluster/autopilot/policy'
+import { contactTicks } from '@quorate/consensus/quorum/health'
 import { requirePlainQuorum } from '../ensemble/consensus-config.ts'
 import type { FoundMembership } from '../membership/membership.ts'
 import type { Settings } from '../settings/settings.ts'

@@ -1,5 +1,5 @@
 /** The `quorate.autoscale.*` keys. */
-import type { LoadPolicy } from '@quorate/cluster'
+import type { LoadPolicy } from '@quorate/cluster/load/observer-demand'
 import type { Settings } from '../settings/settings.ts'
 
 export type ObserverRange = Pick<LoadPolicy, 'minObservers' | 'maxObservers'>

@@ -2,15 +2,16 @@
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join, resolve } from 'node:path'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { type Membership, membershipOf } from '@quorate/consensus/quorum/membership'
+import { MembershipError } from '@quorate/consensus/quorum/membership-error'
+import { formatServerLine, parseServerLine } from '@quorate/consensus/quorum/server-line'
 import {
-  formatServerLine,
-  type Member,
-  type Membership,
-  MembershipError,
-  membershipOf,
-  parseServerLine,
-} from '@quorate/consensus'
-import { delimitedHost, type HostPort, isWildcardHost, parseHostPort } from '@quorate/protocol'
+  delimitedHost,
+  type HostPort,
+  isWildcardHost,
+  parseHostPort,
+} from '@quorate/protocol/peer/host-port'
 import { parseNextFile } from '../membership/dynamic-file.ts'
 import { identityFileName, membershipFileName } from '../membership/membership-files.ts'
 import { type PortKey, staticClientAddressOf } from '../ensemble/client-address.ts'

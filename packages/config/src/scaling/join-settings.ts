@@ -1,5 +1,5 @@
 /** The resolved settings for joining an ensemble. */
-import type { HostPort } from '@quorate/protocol'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 
 export interface JoinConfig {
   /** `quorate.joinSecretFile`. Without it, only a peer certificate authenticates. */

@@ -1,10 +1,7 @@
 /** The `quorate.partitions*` keys, and the settings that cannot be combined with them. */
-import {
-  groupCountMax,
-  PartitionError,
-  type PartitionSettings,
-  UnitPatterns,
-} from '@quorate/partition/settings'
+import { groupCountMax, type PartitionSettings } from '@quorate/partition/model/settings'
+import { UnitPatterns } from '@quorate/partition/model/unit-patterns'
+import { PartitionError } from '@quorate/partition/partition-error'
 import { ConfigError } from '../problems/config-problem.ts'
 import { partitionKeys } from '../keys/partition-keys.ts'
 import type { FoundMembership } from '../membership/membership.ts'

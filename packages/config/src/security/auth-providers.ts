@@ -1,5 +1,5 @@
 /** `authProvider.N`: which authentication schemes the server offers. Only the built-in providers of Apache ZooKeeper exist. */
-import { nearestWord } from '@quorate/protocol/internal'
+import { nearestWord } from '@quorate/protocol/platform/nearest-word'
 import { ConfigError } from '../problems/config-problem.ts'
 import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
 import type { Settings } from '../settings/settings.ts'

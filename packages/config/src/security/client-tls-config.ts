@@ -1,5 +1,5 @@
 /** Which client ports use TLS. */
-import type { Member } from '@quorate/consensus'
+import type { Member } from '@quorate/consensus/quorum/member'
 import {
   type ClientAddress,
   clientAddressOf,

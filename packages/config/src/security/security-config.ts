@@ -1,8 +1,8 @@
 /** The settings that demand or grant access. Each one either takes effect or is reported. */
 import { getHashes } from 'node:crypto'
 import { join, resolve } from 'node:path'
-import type { SessionProtection } from '@quorate/cluster'
-import { nearestWord } from '@quorate/protocol/internal'
+import type { SessionProtection } from '@quorate/cluster/join/session-secret'
+import { nearestWord } from '@quorate/protocol/platform/nearest-word'
 import { offeredSchemesOf } from './auth-providers.ts'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import { commaList } from '../values/config-value.ts'

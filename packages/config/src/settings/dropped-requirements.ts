@@ -5,7 +5,7 @@
  * 2. A demand is harmless if the server meets it anyway, or if zoo.cfg or the command line sets the key, which overrides any property.
  * 3. No message contains a value.
  */
-import { nearestWord } from '@quorate/protocol/internal'
+import { nearestWord } from '@quorate/protocol/platform/nearest-word'
 import type { ConfigKey } from '../keys/config-key.ts'
 import { findKey, findKeyOfProperty } from '../keys/config-keys.ts'
 import { demandOf, requirementNames } from '../keys/security-requirements.ts'

@@ -4,8 +4,8 @@
  */
 import { globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { LogCode } from '@quorate/consensus'
-import { ifReadable } from '@quorate/protocol/internal'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import {
   ConfigError,
   type ConfigNotice,

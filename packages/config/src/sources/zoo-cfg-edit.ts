@@ -5,7 +5,7 @@
  * clientPortListenBacklog, all of which ZooKeeper loses. Quorate also restores a clientPort that was moved into the dynamic
  * configuration if a later one omits it, so the server still has a client port after a restart.
  */
-import type { HostPort } from '@quorate/consensus'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import { findKey } from '../keys/config-keys.ts'
 import { parseZooCfg } from './zoo-cfg.ts'
 

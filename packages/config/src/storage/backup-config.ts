@@ -1,6 +1,6 @@
 /** The `quorate.backup.*` keys. */
 import { resolve } from 'node:path'
-import type { BackupSettings } from '@quorate/backup'
+import type { BackupSettings } from '@quorate/backup/schedule/backup-status'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
 import type { Settings } from '../settings/settings.ts'

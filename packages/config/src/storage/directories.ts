@@ -1,7 +1,7 @@
 /** Resolves `dataDir` and `dataLogDir`. If a line can name several directories, the one that holds the data is used. */
 import { isUtf8 } from 'node:buffer'
 import { existsSync, readdirSync } from 'node:fs'
-import { partitionGuardName } from '@quorate/log'
+import { partitionGuardName } from '@quorate/log/disk/data-directories'
 import { isSameDirectory } from './paths.ts'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import { type PathReading, pathReadings, type PathReadings } from './path-readings.ts'

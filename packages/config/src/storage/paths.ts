@@ -1,7 +1,7 @@
 /** Resolves and compares file system paths. */
 import { statSync } from 'node:fs'
 import { isAbsolute, resolve, sep } from 'node:path'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
 /** The path that `path` names now, in a form that a later change of the working directory does not affect. */
 export function absolutePath(path: string, workingDirectory?: string): string {

@@ -1,5 +1,5 @@
 /** Parses the text of a value, or returns a sentence that says which values are allowed. */
-import { nearestWord } from '@quorate/protocol/internal'
+import { nearestWord } from '@quorate/protocol/platform/nearest-word'
 import type { ConfigKey, ValueKind } from '../keys/config-key.ts'
 
 export type ConfigValue = number | boolean | string

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { type Member, membershipOf, parseMembership } from '@quorate/consensus'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { membershipOf } from '@quorate/consensus/quorum/membership'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import * as fc from 'fast-check'
 import { ConfigError } from '../../src/problems/config-problem.ts'
 import {

@@ -4,8 +4,11 @@
  * A disk failure ends the server: the driver is notified, and `done` is never called. Every `done` is either an event of its own or
  * is called before the method returns.
  */
-import type { HostPort, JuteWriter, Platform, Zxid } from '@quorate/protocol'
-import type { Lineage } from '@quorate/protocol/internal'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Lineage } from '@quorate/protocol/peer/lineage'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { LogLine } from '../log-codes/log-sink.ts'
 import type { Membership } from '../quorum/membership.ts'

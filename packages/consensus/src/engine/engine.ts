@@ -1,5 +1,5 @@
 /** The interface through which a replica runs a consensus engine. `createEngine` returns one. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Membership } from '../quorum/membership.ts'
 import type { PeerLink, PeerLinkListener } from './peer-link.ts'
 

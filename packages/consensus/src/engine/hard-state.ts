@@ -12,7 +12,7 @@
  *
  * Zab keeps Apache ZooKeeper's two epoch files instead, so a data directory without this file belongs to Zab or a standalone server.
  */
-import { purePlatform } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { EngineName } from './engine.ts'
 import { EngineError } from './engine-error.ts'
 

@@ -17,7 +17,8 @@
  *
  * docs/adr gives the reasons, and the testkit checks every engine against rules 1 to 5.
  */
-import type { ForwardedRequestData, SessionId, Zxid } from '@quorate/protocol'
+import type { ForwardedRequestData } from '@quorate/protocol/peer/learner-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 
 /** A transaction in flight. */
 export interface Proposal {

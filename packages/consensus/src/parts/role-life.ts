@@ -2,8 +2,8 @@
  * The lifetime of one role, from one election's decision to the next. If the role ends during a disk operation, the operation finishes, its
  * continuation is skipped, and the next role waits for it.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Appointment, Clock } from '../engine/peer-link.ts'
 

@@ -6,8 +6,8 @@
  *    leave a short log with a high ballot, and the next proposer would prefer it to the logs that hold the chosen entries.
  * 3. Nothing is acknowledged in a ballot before that ballot is stored as accepted.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { DurableState } from '../replication/durable-state.ts'
 import type { DurablePrefix, Server } from '../replication/protocol.ts'
 

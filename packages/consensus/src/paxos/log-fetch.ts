@@ -1,5 +1,5 @@
 /** A proposer copies the log that it adopts from the acceptor that holds it. A promise only describes that log, which may be large. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ReceivedPacket } from '../parts/peers/packet-channel.ts'
 import type { RoleLife } from '../parts/role-life.ts'
 import type { Member } from '../quorum/membership.ts'

@@ -1,5 +1,5 @@
 /** An acceptor sends its log to the proposer that has its promise. The log does not change meanwhile: any other activity ends this one. */
-import { encode } from '@quorate/protocol'
+import { encode } from '@quorate/protocol/jute/codec'
 import type { ReceivedPacket } from '../parts/peers/packet-channel.ts'
 import { LogSender } from '../replication/leader/log-sender.ts'
 import { Message, welcomeCodec } from '../replication/network/messages.ts'

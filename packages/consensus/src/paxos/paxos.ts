@@ -4,7 +4,7 @@
  * Phase 1 (Prepare and Promise) runs once per leader, on the election port. Phase 2 (Accept and Accepted) is the stream of entries and
  * acknowledgements on the quorum port.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Engine } from '../engine/engine.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts } from '../engine/engine-ports.ts'

@@ -6,8 +6,8 @@
  * 2. It needs promises from a majority of the configuration in that log.
  * 3. Adopted entries keep their bytes and their zxids.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { newClusterId } from '../engine/hard-state.ts'
 import type { EngineState } from '../engine/engine.ts'
 import type { Member, Membership } from '../quorum/membership.ts'

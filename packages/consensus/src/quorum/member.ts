@@ -1,7 +1,7 @@
 /** A server of the ensemble, as its `server.N` line describes it. */
-import type { HostPort } from '@quorate/protocol'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 
-export type { HostPort } from '@quorate/protocol'
+export type { HostPort } from '@quorate/protocol/peer/host-port'
 
 export interface Member {
   readonly id: number

@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 export type MembershipErrorCode =
   /** A line or a server specification is malformed. */

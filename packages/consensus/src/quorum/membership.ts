@@ -1,5 +1,5 @@
 /** The members of the ensemble: the `server.N` lines, groups and weights, and the zxid at which they took effect. */
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { HierarchicalQuorums } from './hierarchical-quorums.ts'
 import { MajorityQuorums, type QuorumSystem } from './quorum-system.ts'
 import type { Member } from './member.ts'

@@ -2,8 +2,8 @@
  * Parses a membership's text: `server.N=…`, `group.N=id:id…`, `weight.N=w` and `version=<hex>` lines in any order, in Java properties
  * syntax (comments; `=`, `:` or whitespace after the key; backslash escapes for literal characters).
  */
-import type { Zxid } from '@quorate/protocol'
-import { unlessThrown } from '@quorate/protocol/internal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { unlessThrown } from '@quorate/protocol/platform/if-readable'
 import { type Member, type Membership, membershipOf, type MembershipParts } from './membership.ts'
 import { MembershipError } from './membership-error.ts'
 import { parseServerLine } from './server-line.ts'

@@ -5,7 +5,7 @@
  * 2. A learner's lag is measured against what a quorum has committed, so load that slows all servers makes none of them lag.
  * 3. A pause of this process counts as at most one tick.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LearnerStatus } from '../engine/engine.ts'
 import { contactTicks } from './health.ts'
 

@@ -3,7 +3,7 @@
  * ZooKeeper's leader. Two checks need more than the membership, so the leader makes them: that no reconfiguration is in flight
  * (ReconfigInProgress, before these), and that a quorum of the new membership is in sync (NewConfigNoQuorum, after them).
  */
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { ReconfigurationRequest } from '../engine/terms.ts'
 import { isLocalHost } from './canonical-host.ts'
 import { HierarchicalQuorums } from './hierarchical-quorums.ts'

@@ -1,5 +1,5 @@
 /** Names servers for operators. IDs are given in the order of joining, so server 3 may well be the host zk2. */
-import { formatHostPort, isWildcardHost } from '@quorate/protocol'
+import { formatHostPort, isWildcardHost } from '@quorate/protocol/peer/host-port'
 import type { Member } from './member.ts'
 import type { Membership } from './membership.ts'
 

@@ -14,7 +14,7 @@ import {
   type HostPort,
   parsePort,
   splitHostAndPorts,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/host-port'
 import { canonicalHost } from './canonical-host.ts'
 import type { Member } from './member.ts'
 import { MembershipError } from './membership-error.ts'

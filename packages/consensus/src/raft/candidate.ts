@@ -1,5 +1,5 @@
 /** A server that asks for votes in a new term (section 5.2 of the Raft paper). Its own vote is on disk before it asks. */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { newClusterId } from '../engine/hard-state.ts'
 import { Poll } from '../replication/election/poll.ts'
 import { candidacyLimitMs } from '../replication/election/timing.ts'

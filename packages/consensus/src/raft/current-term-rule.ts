@@ -4,8 +4,8 @@
  *
  * So a new leader logs a no-op. Committing it commits everything before it, and starts the term.
  */
-import { makeZxid, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { noOpTxn } from '../parts/log/txn-bytes.ts'
 import type { QuorumSystem } from '../quorum/quorum-system.ts'
 import { type CommitRule, majorityZxid } from '../replication/protocol.ts'

@@ -4,7 +4,7 @@
  * 1. A server votes for at most one candidate per term, and the vote is on disk before the answer is sent.
  * 2. It votes only for a candidate whose log is at least as up to date as its own.
  */
-import { codeProbe } from '@quorate/protocol/internal'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { ServerState } from '../replication/network/messages.ts'
 import type { Server } from '../replication/protocol.ts'
 

@@ -2,7 +2,7 @@
  * Tracks the configuration in effect. A configuration takes effect when it is appended to the log, and reverts when it is truncated
  * (Ongaro's dissertation, section 4.1). This is safe because consecutive configurations differ by at most one voter.
  */
-import { counterOf, makeZxid, type Zxid } from '@quorate/protocol'
+import { counterOf, makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts } from '../engine/engine-ports.ts'
 import { HierarchicalQuorums } from '../quorum/hierarchical-quorums.ts'

@@ -5,8 +5,8 @@
  * 2. The epoch never decreases, and a final consensus ID never changes.
  * 3. An epoch has one vote, and a member stays one.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts, HardStateStore } from '../engine/engine-ports.ts'
 import { epochLimit, type HardState } from '../engine/hard-state.ts'

@@ -1,5 +1,5 @@
 /** The boundary between the shared replication layer and the two protocols that run on it. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { EngineState, LearnerStatus } from '../engine/engine.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts } from '../engine/engine-ports.ts'

@@ -5,8 +5,8 @@
  * 1. One activity runs at a time. The next one starts when the disk operations of the last are done and the log is durable.
  * 2. Votes are decided between activities. So a server that has voted in an epoch acknowledges nothing in an earlier one.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
 import { EngineError } from '../engine/engine-error.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'

@@ -6,8 +6,9 @@
  * 2. Between roles the whole log is durable, so a server votes with exactly what a restart would load.
  * 3. The log is truncated or replaced only while no fsync is in flight.
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts, LogStore } from '../engine/engine-ports.ts'
 import type { Proposal } from '../engine/terms.ts'

@@ -1,5 +1,5 @@
 /** The standalone engine as an {@link Engine}. It leads from `start` to `stop`, and has no peers. */
-import { epochOf } from '@quorate/protocol'
+import { epochOf } from '@quorate/protocol/txn/zxid'
 import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
 import type { StandalonePorts } from '../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'

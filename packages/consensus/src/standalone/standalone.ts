@@ -4,7 +4,9 @@
  * 1. A proposal is delivered only after the fsync that covers it.
  * 2. One fsync is in flight at a time. Proposals appended meanwhile share the next one (group commit).
  */
-import { assertInvariant, epochOf, ErrorCode, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { ConsensusEffects, ConsensusEngine, Proposal } from '../engine/terms.ts'
 import { ProposalMemory } from '../parts/log/proposal-memory.ts'
 

@@ -6,7 +6,9 @@
  * Compatibility: an emptied voter counts towards a new epoch only if all voters take part. In Apache ZooKeeper it can elect a server that
  * lacks acknowledged writes.
  */
-import { epochOf, type Notification, PeerCapability, PeerState } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
+import { epochOf } from '@quorate/protocol/txn/zxid'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import { isMember } from '../parts/peers/peer-limits.ts'
 import type { ZabPorts, ZabReport } from './zab-ports.ts'

@@ -1,5 +1,5 @@
 /** Keeps the servers that cannot enforce grants from leading, following or serving this one while grants are enforced (ADR 61). */
-import { PeerCapability } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { cannotEnforceReason, type GrantGate } from '../parts/peers/grant-gate.ts'
 import type { Leader } from './leader/leader.ts'
 import { Learner } from './learner/learner.ts'

@@ -1,5 +1,5 @@
 /** Adopts the newer committed memberships that other servers announce while this one looks for a leader. */
-import { codeProbe } from '@quorate/protocol/internal'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { ReportLimiter } from '../parts/report-limiter.ts'
 import type { Membership } from '../quorum/membership.ts'
 import { parseMembership } from '../quorum/parse-membership.ts'

@@ -1,6 +1,6 @@
 /** Keeps the last seen membership consistent with the loaded history: it is that of the last reconfiguration, committed or not. */
-import { counterOf } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { counterOf } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { membershipInNode } from '../quorum/parse-membership.ts'
 import type { ZabPorts } from './zab-ports.ts'
 

@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Membership } from '../quorum/membership.ts'
 import type { GrantGate } from '../parts/peers/grant-gate.ts'

@@ -5,14 +5,11 @@
  *    4712). No role begins while an operation of the previous one is in flight.
  * 2. A proposed membership is ignored if its transaction is not in this server's history.
  */
-import {
-  assertInvariant,
-  type Notification,
-  PeerCapability,
-  PeerState,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { ElectionHost } from './election/election-ports.ts'
 import { FastLeaderElection } from './election/fast-leader-election.ts'

@@ -1,5 +1,5 @@
 /** What `ZabEngine` needs from its environment. `ZabMember` derives it from the engine-neutral ports. */
-import type { Notification } from '@quorate/protocol'
+import type { Notification } from '@quorate/protocol/peer/notification'
 import { engineDefaults, type EngineOptions } from '../engine/engine-options.ts'
 import type {
   EnginePorts,

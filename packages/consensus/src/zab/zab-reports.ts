@@ -1,5 +1,5 @@
 /** The log events of Zab's election and of a learner's synchronisation. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { ZabReport } from './zab-ports.ts'
 

@@ -4,7 +4,7 @@
  * 1. It has no election, accepts no connection and ignores reconfigurations, so nothing can make it a voter.
  * 2. It introduces itself with the accepted epoch 0. An Apache leader that is choosing its epoch exceeds that of any learner.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts } from '../engine/engine-ports.ts'

@@ -1,7 +1,7 @@
 /** Servers that neither read nor run timers for longer than every limit, but make progress. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '../../src/engine/engine.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import type { MemoryServer } from '../world/memory-server.ts'
 

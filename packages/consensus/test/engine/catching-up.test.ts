@@ -1,8 +1,8 @@
 /** A leader does not rely on a follower whose missing history is still in flight. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusName, consensusNames } from '@quorate/consensus'
-import { ErrorCode } from '@quorate/protocol'
+import { type ConsensusName, consensusNames } from '../../src/engine/engine.ts'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { Ensemble } from '../replication/ensemble.ts'
 
 /** The leader has sent `late` the writes that it missed, and the link holds them back. */

@@ -1,7 +1,7 @@
 /** A sample of each layout's placements. `PLACEMENTS=Infinity` runs all 61,000, which takes ten minutes per engine. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '../../src/engine/engine.ts'
 import { layouts, outageMsOf, placementsOf } from './cut-links.ts'
 
 const countMax = Number(process.env['PLACEMENTS'] ?? 50)

@@ -1,7 +1,7 @@
 /** Elections while some servers cannot reach each other, and their innocent neighbours. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '../../src/engine/engine.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import { delayDials, outageMsOf, type Placement } from './cut-links.ts'
 

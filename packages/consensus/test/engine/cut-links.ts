@@ -1,6 +1,7 @@
 /** Every placement of a cut link or a blocked quorum port and a dead server, in virtual time and with the default settings. */
 import assert from 'node:assert/strict'
-import type { ConsensusName, Dialling } from '@quorate/consensus'
+import type { ConsensusName } from '../../src/engine/engine.ts'
+import type { Dialling } from '../../src/engine/peer-link.ts'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import type { PortFailure } from '../world/memory-ensemble.ts'

@@ -1,13 +1,12 @@
 /** The round trips of a write through a follower, in virtual time and with the default tick. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type ConsensusName,
-  consensusNames,
-  type LeaderTerm,
-  type LearnerTerm,
-} from '@quorate/consensus'
-import { encode, OpCode, type SessionId, txn, type TxnBody } from '@quorate/protocol'
+import { type ConsensusName, consensusNames } from '../../src/engine/engine.ts'
+import type { LeaderTerm, LearnerTerm } from '../../src/engine/terms.ts'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { isCommittedEarly } from '../../src/parts/leading/commit-offers.ts'
 import { LinkDistance } from '../../src/parts/leading/link-distance.ts'
 import { membershipOf } from '../world/memberships.ts'

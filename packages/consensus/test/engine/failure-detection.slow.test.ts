@@ -1,7 +1,7 @@
 /** How soon each engine replaces a leader, over many schedules and with the default tick. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '../../src/engine/engine.ts'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'

@@ -1,7 +1,7 @@
 /** How soon each engine notices a failure, in virtual time and with the default tick. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '../../src/engine/engine.ts'
 import { heartbeatTiming } from '../../src/parts/liveness/heartbeats.ts'
 import { LeaderSilence } from '../../src/parts/liveness/leader-silence.ts'
 import { QuorumContact } from '../../src/parts/liveness/quorum-contact.ts'

@@ -1,8 +1,8 @@
 /** The last server cannot enforce grants. The replica's tests cover how a server knows the mode. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusName, consensusNames } from '@quorate/consensus'
-import { ErrorCode } from '@quorate/protocol'
+import { type ConsensusName, consensusNames } from '../../src/engine/engine.ts'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { Ensemble, type EnsembleOptions } from '../replication/ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'
 

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { epochLimit, formatHardState, type HardState, parseHardState } from '@quorate/consensus'
+import {
+  epochLimit,
+  formatHardState,
+  type HardState,
+  parseHardState,
+} from '../../src/engine/hard-state.ts'
 
 const state: HardState = {
   engine: 'paxos',

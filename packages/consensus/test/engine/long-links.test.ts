@@ -1,7 +1,7 @@
 /** Elections on long links, with cut links and without. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusName, consensusNames } from '@quorate/consensus'
+import { type ConsensusName, consensusNames } from '../../src/engine/engine.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import { delayDials, outageMsOf, type Placement } from './cut-links.ts'
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { engineDefaults, MajorityQuorums } from '@quorate/consensus'
+import { engineDefaults } from '../../src/engine/engine-options.ts'
+import { MajorityQuorums } from '../../src/quorum/quorum-system.ts'
 import { heartbeatTiming } from '../../src/parts/liveness/heartbeats.ts'
 import { QuorumContact } from '../../src/parts/liveness/quorum-contact.ts'
 

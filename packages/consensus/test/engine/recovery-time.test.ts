@@ -1,7 +1,7 @@
 /** How soon each engine serves again after an outage or on slow disks, in virtual time and with the default tick. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '../../src/engine/engine.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 
 const tickTimeMs = 2_000

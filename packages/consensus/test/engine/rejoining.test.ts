@@ -1,8 +1,10 @@
 /** A learner that was away briefly keeps its state, so that its clients can stay connected. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames, type ZabOptions } from '@quorate/consensus'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { consensusNames } from '../../src/engine/engine.ts'
+import type { ZabOptions } from '../../src/zab/zab-ports.ts'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { Ensemble } from '../replication/ensemble.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'

@@ -1,7 +1,7 @@
 /** What autopilot needs of every engine: the progress of observers, and role changes that survive a crash at any point. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusName, consensusNames } from '@quorate/consensus'
+import { type ConsensusName, consensusNames } from '../../src/engine/engine.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import { serverLine } from '../world/memberships.ts'
 

@@ -1,8 +1,10 @@
 /** `Engine.transferLeadership`, in virtual time and with the default tick. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames, type LeaderTerm } from '@quorate/consensus'
-import { PacketType, PeerCapability } from '@quorate/protocol'
+import { consensusNames } from '../../src/engine/engine.ts'
+import type { LeaderTerm } from '../../src/engine/terms.ts'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { Ensemble } from '../replication/ensemble.ts'
 import { diskAt11, z11, z20 } from '../world/transactions.ts'
 import { follow, RoleFixture } from '../zab/role-fixture.ts'

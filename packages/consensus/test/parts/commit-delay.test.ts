@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { OpCode, txnHeaderLength } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { LogSync } from '../../src/parts/log/log-sync.ts'
 import { type ModelOptions, runModel } from '../world/commit-model.ts'
 import { txnOf } from '../world/transactions.ts'

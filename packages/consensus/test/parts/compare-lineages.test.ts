@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid as z } from '@quorate/protocol'
-import { type HistoryRun, type Lineage, runCountMax } from '@quorate/protocol/internal'
+import { makeZxid as z } from '@quorate/protocol/txn/zxid'
+import { type HistoryRun, type Lineage, runCountMax } from '@quorate/protocol/peer/lineage'
 import * as fc from 'fast-check'
 import {
   haveForked,

@@ -1,14 +1,15 @@
 /** The policies that all engines share, each at its boundaries. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  disklessIdOf,
-  engineDefaults,
-  isNoOp,
-  type LeaderTerm,
-  type LogStore,
-} from '@quorate/consensus'
-import { OpCode, PacketType, PeerCapability, txnHeaderLength } from '@quorate/protocol'
+import { engineDefaults } from '../../src/engine/engine-options.ts'
+import type { LogStore } from '../../src/engine/engine-ports.ts'
+import type { LeaderTerm } from '../../src/engine/terms.ts'
+import { directlyFollows, isNoOp, noOpTxn, zxidIn } from '../../src/parts/log/txn-bytes.ts'
+import { disklessIdOf, serverOfLearner } from '../../src/parts/peers/diskless-id.ts'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { maySendLog } from '../../src/parts/catch-up/log-or-snapshot.ts'
 import { QueueLimit } from '../../src/parts/catch-up/queue-limit.ts'
 import { isCommittedEarly } from '../../src/parts/leading/commit-offers.ts'
@@ -21,8 +22,6 @@ import { truncateTail } from '../../src/parts/log/log-tail.ts'
 import { ProposalMemory } from '../../src/parts/log/proposal-memory.ts'
 import { ProposalWindow } from '../../src/parts/log/proposal-window.ts'
 import { isTakeoverFence, takeoverFenceCxid } from '../../src/parts/log/takeover-fence.ts'
-import { directlyFollows, noOpTxn, zxidIn } from '../../src/parts/log/txn-bytes.ts'
-import { serverOfLearner } from '../../src/parts/peers/diskless-id.ts'
 import { engineOfGreeting, refusingOtherEngines } from '../../src/parts/peers/engine-greeting.ts'
 import { GrantGate } from '../../src/parts/peers/grant-gate.ts'
 import { isMember } from '../../src/parts/peers/peer-limits.ts'

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { type EngineStatus, HierarchicalQuorums, parseMembership } from '../../src/index.ts'
+import type { EngineStatus } from '../../src/engine/engine.ts'
+import { HierarchicalQuorums } from '../../src/quorum/hierarchical-quorums.ts'
+import { parseMembership } from '../../src/quorum/parse-membership.ts'
 import {
   ensembleTolerance,
   hierarchyOf,

@@ -1,7 +1,7 @@
 /** What becomes of a reconfig request, by Apache's checks in Apache's order. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { ReconfigurationRequest } from '../../src/engine/terms.ts'
 import { type Membership, membershipOf } from '../../src/quorum/membership.ts'
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ConsensusName } from '@quorate/consensus'
+import type { ConsensusName } from '../../src/engine/engine.ts'
 import { engines, Ensemble } from './ensemble.ts'
 
 for (const engine of ['zab', ...engines] as const) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isClusterId } from '@quorate/consensus'
+import { isClusterId } from '../../src/engine/hard-state.ts'
 import { engines, Ensemble } from './ensemble.ts'
 
 for (const engine of engines) {

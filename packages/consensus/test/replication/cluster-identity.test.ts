@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '../../src/engine/engine.ts'
 import { engines, Ensemble } from './ensemble.ts'
 
 for (const engine of engines) {

@@ -1,5 +1,6 @@
 /** An ensemble of any engine in virtual time. */
-import type { ConsensusName, ZabOptions } from '@quorate/consensus'
+import type { ConsensusName } from '../../src/engine/engine.ts'
+import type { ZabOptions } from '../../src/zab/zab-ports.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'
 import type { MemoryServer } from '../world/memory-server.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
-import { ErrorCode } from '@quorate/protocol'
+import { parseMembership } from '../../src/quorum/parse-membership.ts'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { engines, Ensemble } from './ensemble.ts'
 import { membershipOf, serverLine } from '../world/memberships.ts'
 

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusEffects, createEngine, StandaloneEngine } from '@quorate/consensus'
-import { makeZxid, type Zxid } from '@quorate/protocol'
+import { createEngine } from '../../src/create-engine.ts'
+import type { ConsensusEffects } from '../../src/engine/terms.ts'
+import { StandaloneEngine } from '../../src/standalone/standalone.ts'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import * as fc from 'fast-check'
 
 /** Writes down what an engine asks for. */

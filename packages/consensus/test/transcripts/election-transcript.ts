@@ -17,9 +17,11 @@
  *     designate 2 of 1 2 3                these have 2 for their leader, as a reconfiguration says so
  *     state
  */
-import { type Notification, noVote, PeerState } from '@quorate/protocol'
-import type { ElectionPart, FastLeaderElection, Membership, Vote } from '@quorate/consensus'
-import { isFollower } from '../../src/quorum/membership.ts'
+import { type Notification, noVote, PeerState } from '@quorate/protocol/peer/notification'
+import { isFollower, type Membership } from '../../src/quorum/membership.ts'
+import type { ElectionPart } from '../../src/zab/election/election-ports.ts'
+import type { FastLeaderElection } from '../../src/zab/election/fast-leader-election.ts'
+import type { Vote } from '../../src/zab/election/vote.ts'
 import { membershipOf, type MembershipShape } from '../world/memberships.ts'
 import { ElectionWorld, type Message } from '../zab/election/election-world.ts'
 import { type Command, pairIn, TranscriptPlayer, valuesIn, zxidIn } from './transcript.ts'

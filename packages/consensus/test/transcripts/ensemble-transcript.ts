@@ -26,15 +26,13 @@
  *     until 2 appends 2:4           …to its log, durably or not
  *     wipe 2                        the disk is replaced by an empty one
  */
-import { ErrorCode, OpCode, type SessionId, type Zxid } from '@quorate/protocol'
-import {
-  type ForwardedRequest,
-  type LearnerTerm,
-  memberHardState,
-  type Membership,
-  type Proposal,
-  type ZabOptions,
-} from '@quorate/consensus'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { memberHardState } from '../../src/engine/hard-state.ts'
+import type { ForwardedRequest, LearnerTerm, Proposal } from '../../src/engine/terms.ts'
+import type { Membership } from '../../src/quorum/membership.ts'
+import type { ZabOptions } from '../../src/zab/zab-ports.ts'
 import { zxidText } from '../world/memory-history.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { MessageTrace } from './message-trace.ts'

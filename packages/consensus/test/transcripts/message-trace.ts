@@ -1,6 +1,8 @@
 /** Renders one direction of a Raft or Paxos connection as text, in the words of each protocol. */
-import { type ConsensusName, replicationWire } from '@quorate/consensus'
-import { long, QuorumPacketSplitter } from '@quorate/protocol'
+import type { ConsensusName } from '../../src/engine/engine.ts'
+import * as replicationWire from '../../src/replication/network/replication-wire.ts'
+import { long } from '@quorate/protocol/jute/codec'
+import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
 import type { ReceivedPacket } from '../../src/parts/peers/packet-channel.ts'
 import { signature, zxidText } from '../world/memory-history.ts'
 

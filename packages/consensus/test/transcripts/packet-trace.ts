@@ -1,18 +1,18 @@
 /** Quorum packets as a person reads them, out of what was written to a connection in one direction. */
+import { sessionId } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import {
   decodeAckEpoch,
   decodeDesignatedLeader,
   decodeLearnerInfo,
   decodeRequestData,
-  JuteReader,
-  PacketType,
-  QuorumPacketSplitter,
   readTouches,
   revalidationReply,
   revalidationRequest,
-  sessionId,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { membershipTextIn } from '../../src/parts/log/txn-bytes.ts'
 import { zxidText } from '../world/memory-history.ts'
 import { textOf } from '../world/transactions.ts'

@@ -9,14 +9,10 @@
  * is one of three voters, in epoch 1, with the log 1:1-1:3. At the end it is stopped, and must leave nothing behind.
  */
 import assert from 'node:assert/strict'
-import {
-  engineDefaults,
-  type LeaderTerm,
-  type LearnerTerm,
-  parseMembership,
-  type Term,
-} from '@quorate/consensus'
-import type { SessionId } from '@quorate/protocol'
+import { engineDefaults } from '../../src/engine/engine-options.ts'
+import type { LeaderTerm, LearnerTerm, Term } from '../../src/engine/terms.ts'
+import { parseMembership } from '../../src/quorum/parse-membership.ts'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { serverLine } from '../world/memberships.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { zxidText } from '../world/memory-history.ts'

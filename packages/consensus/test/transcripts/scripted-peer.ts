@@ -1,22 +1,17 @@
 /** A peer of a Raft or Paxos server that sends only what a transcript tells it to, and traces what it receives. */
+import type { PeerPort } from '../../src/engine/engine.ts'
+import type { Dialling, DialListener } from '../../src/engine/peer-link.ts'
+import * as replicationWire from '../../src/replication/network/replication-wire.ts'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode, long, string } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
-  type DialListener,
-  type Dialling,
-  type PeerPort,
-  replicationWire,
-} from '@quorate/consensus'
-import {
-  encode,
-  JuteWriter,
-  long,
-  OpCode,
   PeerCapability,
   revalidationReply,
   revalidationRequest,
-  type SessionId,
-  string,
-  writeQuorumPacket,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { writeQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { zxidIn as headerZxidIn } from '../../src/parts/log/txn-bytes.ts'
 import { greetingByEngine } from '../../src/parts/peers/engine-greeting.ts'
 import type { ReceivedPacket } from '../../src/parts/peers/packet-channel.ts'

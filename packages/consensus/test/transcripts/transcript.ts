@@ -8,7 +8,7 @@
  * A line without indentation is a command; what is indented below it is what it is expected to print. Comments and empty lines stay
  * as they are.
  */
-import { makeZxid, type Zxid } from '@quorate/protocol'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 
 /** Receives the words of a command's line after the first. */
 export type Command = (words: readonly string[]) => void

@@ -7,7 +7,8 @@
  * 4. A leader that is confirmed, or a learner whose sync is answered, has everything that was delivered anywhere before it asked.
  */
 import assert from 'node:assert/strict'
-import type { Proposal, QuorumSystem, Term } from '@quorate/consensus'
+import type { Proposal, Term } from '../../src/engine/terms.ts'
+import type { QuorumSystem } from '../../src/quorum/quorum-system.ts'
 import { zxidText } from './memory-history.ts'
 import type { MemoryEnsemble } from './memory-ensemble.ts'
 import type { MemoryServer } from './memory-server.ts'

@@ -1,5 +1,5 @@
 /** A link that records what the code under test does with it. */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import type { PeerLink, PeerLinkListener } from '../../src/engine/peer-link.ts'
 
 export class FakeLink implements PeerLink {
   readonly written: Uint8Array[] = []

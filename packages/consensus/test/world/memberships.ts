@@ -1,5 +1,7 @@
 /** Memberships for tests, and a store for them. */
-import { type Membership, type MembershipStore, parseMembership } from '@quorate/consensus'
+import type { MembershipStore } from '../../src/engine/engine-ports.ts'
+import type { Membership } from '../../src/quorum/membership.ts'
+import { parseMembership } from '../../src/quorum/parse-membership.ts'
 
 export interface MembershipShape {
   readonly voters: readonly number[]

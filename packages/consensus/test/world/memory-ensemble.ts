@@ -2,16 +2,11 @@
  * An ensemble of engines with their network and disks, in virtual time. Bytes between two servers arrive in order after a delay, disk
  * operations complete after a delay, and a crash loses what was not fsynced.
  */
-import type {
-  EngineName,
-  Membership,
-  PeerPort,
-  Proposal,
-  Term,
-  ZabOptions,
-  ZabReport,
-} from '@quorate/consensus'
-import { setProbeListener } from '@quorate/protocol/internal'
+import type { EngineName, PeerPort } from '../../src/engine/engine.ts'
+import type { Proposal, Term } from '../../src/engine/terms.ts'
+import type { Membership } from '../../src/quorum/membership.ts'
+import type { ZabOptions, ZabReport } from '../../src/zab/zab-ports.ts'
+import { setProbeListener } from '@quorate/protocol/platform/code-probes'
 import { MemoryServer } from './memory-server.ts'
 import { MemoryHistory } from './memory-history.ts'
 import { MemoryNetwork } from './memory-network.ts'

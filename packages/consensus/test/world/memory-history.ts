@@ -2,16 +2,14 @@
  * A history in memory that forgets, when its server crashes, what was not synced. Its state is the list of the applied
  * transactions, and a snapshot is that list.
  */
-import type {
-  Appointment,
-  HardState,
-  Proposal,
-  ProposalReader,
-  StateImage,
-  StateReceiver,
-  ZabHistory,
-} from '@quorate/consensus'
-import { counterOf, epochOf, JuteReader, type JuteWriter, type Zxid } from '@quorate/protocol'
+import type { ProposalReader, StateImage, StateReceiver } from '../../src/engine/engine-ports.ts'
+import type { HardState } from '../../src/engine/hard-state.ts'
+import type { Appointment } from '../../src/engine/peer-link.ts'
+import type { Proposal } from '../../src/engine/terms.ts'
+import type { ZabHistory } from '../../src/zab/zab-ports.ts'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { membershipTextIn } from '../../src/parts/log/txn-bytes.ts'
 
 /** Schedules the completion of a disk operation. */

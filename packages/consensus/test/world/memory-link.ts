@@ -1,5 +1,5 @@
 /** One end of a connection between two servers of a {@link MemoryEnsemble}: bytes arrive in order after a delay, or are lost when it breaks. */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import type { PeerLink, PeerLinkListener } from '../../src/engine/peer-link.ts'
 import { lend } from '../../../simulator/src/network/lend.ts'
 import type { MemoryServer } from './memory-server.ts'
 import type { MemoryEnsemble } from './memory-ensemble.ts'

@@ -1,5 +1,6 @@
 /** What the worlds with several servers share: servers that can crash, and partitions between them. */
-import type { Appointment, Clock, Membership } from '@quorate/consensus'
+import type { Appointment, Clock } from '../../src/engine/peer-link.ts'
+import type { Membership } from '../../src/quorum/membership.ts'
 import { MemoryMemberships } from './memberships.ts'
 import { VirtualTime } from './virtual-time.ts'
 

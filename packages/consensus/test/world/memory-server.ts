@@ -1,29 +1,30 @@
 /** One server of a `MemoryEnsemble`: an engine, its history in memory, and a replica that only records the engine's calls. */
-import {
-  type ConsensusHost,
-  createEngine,
-  type Dialling,
-  type DialListener,
-  type Engine,
-  engineDefaults,
-  type EngineName,
-  type EnginePorts,
-  type LeaderHost,
-  type LeaderTerm,
-  type LearnerHost,
-  type LearnerTerm,
-  type Membership,
-  type PeerLink,
-  type PeerLinkListener,
-  type Proposal,
-  type ReconfigurationRequest,
-  type Term,
-  zabDefaults,
-  ZabEngine,
-  type ZabOptions,
-  type ZabReport,
-} from '@quorate/consensus'
-import { isWellFormedTxn, type Notification, type SessionId } from '@quorate/protocol'
+import { createEngine } from '../../src/create-engine.ts'
+import { engineDefaults } from '../../src/engine/engine-options.ts'
+import type { EnginePorts } from '../../src/engine/engine-ports.ts'
+import type { Engine, EngineName } from '../../src/engine/engine.ts'
+import type {
+  Dialling,
+  DialListener,
+  PeerLink,
+  PeerLinkListener,
+} from '../../src/engine/peer-link.ts'
+import type {
+  ConsensusHost,
+  LeaderHost,
+  LeaderTerm,
+  LearnerHost,
+  LearnerTerm,
+  Proposal,
+  ReconfigurationRequest,
+  Term,
+} from '../../src/engine/terms.ts'
+import type { Membership } from '../../src/quorum/membership.ts'
+import { ZabEngine } from '../../src/zab/zab-engine.ts'
+import { zabDefaults, type ZabOptions, type ZabReport } from '../../src/zab/zab-ports.ts'
+import type { Notification } from '@quorate/protocol/peer/notification'
+import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { MemoryHistory } from './memory-history.ts'
 import { MemoryLink } from './memory-link.ts'
 import type { MemoryEnsemble } from './memory-ensemble.ts'

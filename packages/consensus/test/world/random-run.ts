@@ -3,8 +3,10 @@
  * chunks, random delays, snapshots that purge the log, changes of the membership. When the faults are over it must serve again.
  */
 import assert from 'node:assert/strict'
-import type { ConsensusName, LearnerTerm } from '@quorate/consensus'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import type { ConsensusName } from '../../src/engine/engine.ts'
+import type { LearnerTerm } from '../../src/engine/terms.ts'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { Agreement } from './agreement.ts'
 import { MemoryEnsemble } from './memory-ensemble.ts'
 import { membershipOf, serverLine } from './memberships.ts'

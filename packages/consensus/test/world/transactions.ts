@@ -1,6 +1,9 @@
 /** Transactions for tests. They are complete records, because an engine may read a transaction's header. */
-import type { Proposal } from '@quorate/consensus'
-import { encode, makeZxid, OpCode, type SessionId, txn, type Zxid } from '@quorate/protocol'
+import type { Proposal } from '../../src/engine/terms.ts'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import { textTransaction } from '../../../testkit/src/consensus-compliance/text-transaction.ts'
 
 export {

@@ -1,5 +1,5 @@
 /** The simulator's scheduler as an engine's `Clock`. Every in-memory world of these tests runs on it. */
-import type { Appointment, Clock } from '@quorate/consensus'
+import type { Appointment, Clock } from '../../src/engine/peer-link.ts'
 import { EventLog } from '../../../simulator/src/event-log.ts'
 import { Scheduler } from '../../../simulator/src/scheduler.ts'
 

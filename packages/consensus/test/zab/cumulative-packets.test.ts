@@ -1,7 +1,9 @@
 /** One ACK for many proposals, one COMMIT for many transactions: only between Quorate servers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid, PacketType, PeerCapability, type Zxid } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { follow, RoleFixture, servingLearner } from './role-fixture.ts'
 import { diskAt11, txnOf, z11, z20, z21, z22, z23 } from '../world/transactions.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { disklessIdOf, serverOfLearner } from '@quorate/consensus'
+import { disklessIdOf, serverOfLearner } from '../../src/parts/peers/diskless-id.ts'
 import { membershipOf } from '../world/memberships.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import type { MemoryServer } from '../world/memory-server.ts'

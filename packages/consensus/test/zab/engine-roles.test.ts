@@ -1,16 +1,18 @@
 /** How server 1 votes, and what it does between its roles, among scripted peers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { engineDefaults, createEngine, type LeaderTerm, type EnginePorts } from '@quorate/consensus'
+import { createEngine } from '../../src/create-engine.ts'
+import { engineDefaults } from '../../src/engine/engine-options.ts'
+import type { EnginePorts } from '../../src/engine/engine-ports.ts'
+import type { LeaderTerm } from '../../src/engine/terms.ts'
 import {
   decodeLearnerInfo,
   encodeDesignatedLeader,
-  noVote,
-  PacketType,
   PeerCapability,
-  PeerState,
-  isWellFormedTxn,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { noVote, PeerState } from '@quorate/protocol/peer/notification'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
 import { ZabShadow } from '../../src/zab/zab-shadow.ts'
 import { membershipOf } from '../world/memberships.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'

@@ -1,7 +1,7 @@
 /** A membership that was proposed, and is activated by the next leader, which cannot stay leader in it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'
 import { inEpoch1, txnOf } from '../world/transactions.ts'

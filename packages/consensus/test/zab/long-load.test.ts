@@ -1,7 +1,9 @@
 /** Loading a large state may outlast initLimit: the learner reports its progress, and a Quorate leader waits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { acceptEpoch, follow, RoleFixture } from './role-fixture.ts'
 import { inEpoch1, txnOf, z11, z12 } from '../world/transactions.ts'
 

@@ -1,7 +1,9 @@
 /** A synchronisation may take longer than initLimit as long as something moves: neither side gives the other up. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { encodeAckEpoch, JuteWriter, PacketType, PeerCapability } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { encodeAckEpoch, PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { unrequestedPing } from '../../src/parts/liveness/touch-reports.ts'
 import { acceptEpoch, follow, introduce, RoleFixture, type ScriptedPeer } from './role-fixture.ts'
 import { diskAt11, inEpoch1, textTransaction, txnOf, z11, z12, z20 } from '../world/transactions.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { JuteWriter, PacketType, writeQuorumPacket } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { PacketType, writeQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
 import { type ChannelOwner, PacketChannel } from '../../src/parts/peers/packet-channel.ts'
 import { FakeLink } from '../world/fake-link.ts'
 

@@ -1,7 +1,7 @@
 /** The memory of proposals is reused, but never while a learner's queue refers to it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { bytesEqual } from '@quorate/protocol'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
 import { ProposalWindow } from '../../src/parts/log/proposal-window.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { makeZxid, type Zxid } from '@quorate/protocol'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import * as fc from 'fast-check'
 import { untilCollected } from '../../../../harness/garbage.ts'
 import { ProposalWindow } from '../../src/parts/log/proposal-window.ts'

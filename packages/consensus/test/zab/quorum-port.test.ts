@@ -1,13 +1,10 @@
 /** Limits on what an unidentified peer on the quorum port can cost a leader. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  encodeLearnerInfo,
-  JuteWriter,
-  makeZxid,
-  PacketType,
-  writeQuorumPacket,
-} from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { encodeLearnerInfo } from '@quorate/protocol/peer/learner-records'
+import { PacketType, writeQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { unrequestedPing } from '../../src/parts/liveness/touch-reports.ts'
 import type { Leader } from '../../src/zab/leader/leader.ts'
 import { follow, RoleFixture, type ScriptedPeer } from './role-fixture.ts'

@@ -1,8 +1,9 @@
 /** What went wrong in whole ensembles of Apache ZooKeeper, by the number of the issue, and why it can't here. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ZabOptions } from '@quorate/consensus'
-import { makeZxid, PeerState } from '@quorate/protocol'
+import type { ZabOptions } from '../../src/zab/zab-ports.ts'
+import { PeerState } from '@quorate/protocol/peer/notification'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { diskAt11, inEpoch1, textOf, txnOf, z11, z12, z13 } from '../world/transactions.ts'
 import { membershipOf } from '../world/memberships.ts'

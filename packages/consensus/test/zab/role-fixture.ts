@@ -1,30 +1,20 @@
 /** One role or one engine by itself, with a disk and peers that the test controls step by step. */
 import assert from 'node:assert/strict'
-import {
-  type Appointment,
-  type Dialling,
-  type DialListener,
-  type LeaderTerm,
-  type LearnerTerm,
-  type Proposal,
-  zabDefaults,
-  ZabEngine,
-  type ZabOptions,
-} from '@quorate/consensus'
+import type { Appointment, Dialling, DialListener } from '../../src/engine/peer-link.ts'
+import type { LeaderTerm, LearnerTerm, Proposal } from '../../src/engine/terms.ts'
+import { ZabEngine } from '../../src/zab/zab-engine.ts'
+import { zabDefaults, type ZabOptions } from '../../src/zab/zab-ports.ts'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
   encodeAckEpoch,
   encodeLeaderInfo,
   encodeLearnerInfo,
-  isWellFormedTxn,
-  JuteWriter,
-  PacketType,
-  type Notification,
-  PeerState,
-  QuorumPacketSplitter,
-  type SessionId,
-  writeQuorumPacket,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
+import { PacketType, writeQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
+import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
+import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { listenDuring } from '../../../simulator/src/probes/listening.ts'
 import { Leader } from '../../src/zab/leader/leader.ts'
 import { Learner } from '../../src/zab/learner/learner.ts'

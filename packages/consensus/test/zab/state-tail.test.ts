@@ -1,7 +1,7 @@
 /** Which learners get the tail that follows the snapshot of a SNAP. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PeerCapability } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { follow, RoleFixture } from './role-fixture.ts'
 import { inEpoch1, txnOf, z11 } from '../world/transactions.ts'
 

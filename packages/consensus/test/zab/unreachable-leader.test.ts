@@ -1,7 +1,7 @@
 /** The preferred server's quorum port is unreachable while its election port works. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { MemoryEnsemble, type PortFailure } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'
 import { inEpoch1, txnOf } from '../world/transactions.ts'

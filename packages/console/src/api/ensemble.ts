@@ -1,6 +1,6 @@
 /** The state of the ensemble. The frame polls it on every page, which also detects a lost and a restored connection. */
 import { effect, signal } from '@preact/signals'
-import type { Ensemble } from '@quorate/admin/contract'
+import type { Ensemble } from '@quorate/admin/v1/contract/ensemble'
 import { authorization } from './credentials.ts'
 import { poll } from './poll.ts'
 import { type ApiError, request } from './request.ts'

@@ -1,6 +1,6 @@
 /** Who the user is, and what the server lets the user do. */
 import { batch, computed, effect, signal } from '@preact/signals'
-import type { WhoAmI } from '@quorate/admin/contract'
+import type { WhoAmI } from '@quorate/admin/v1/contract/identity'
 import { generation, invalidate } from './connection.ts'
 import { authorization as signedIn, basicAuthorization, setAuthorization } from './credentials.ts'
 import { poll } from './poll.ts'

@@ -1,5 +1,5 @@
 /** The parts of the preview of an undo, an export or an import. */
-import type { NodeList } from '@quorate/admin/contract'
+import type { NodeList } from '@quorate/admin/v1/contract/undo'
 import { formatCount } from '../format/format.ts'
 import { Notice } from './states.tsx'
 import { UserText } from './user-text.tsx'

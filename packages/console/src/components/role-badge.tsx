@@ -1,4 +1,4 @@
-import type { MemberRole } from '@quorate/admin/contract'
+import type { MemberRole } from '@quorate/admin/v1/contract/ensemble'
 import { roleLooks } from '../format/roles.ts'
 import { Badge } from './badge.tsx'
 import { Icon } from './icon.tsx'

@@ -1,4 +1,4 @@
-import type { Scan } from '@quorate/admin/contract'
+import type { Scan } from '@quorate/admin/v1/contract/search'
 import { formatPlural } from '../format/format.ts'
 
 /** Says how much of the tree a scan has covered, so that a partial result is not mistaken for a complete one. */

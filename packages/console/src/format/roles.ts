@@ -1,5 +1,5 @@
 /** How roles, servers and the health of an ensemble are named and coloured on every page. */
-import type { Ensemble, MemberRole } from '@quorate/admin/contract'
+import type { Ensemble, MemberRole } from '@quorate/admin/v1/contract/ensemble'
 import type { Tone } from '../components/badge.tsx'
 import type { IconName } from '../components/icon.tsx'
 import { formatPlural } from './format.ts'

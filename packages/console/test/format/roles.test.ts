@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Ensemble } from '@quorate/admin/contract'
+import type { Ensemble } from '@quorate/admin/v1/contract/ensemble'
 import { healthOf } from '../../src/format/roles.ts'
 
 test('the summary names a damaged or disputed server, with or without a quorum', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AclEntry } from '@quorate/admin/contract'
+import type { AclEntry } from '@quorate/admin/v1/contract/nodes'
 import * as fc from 'fast-check'
 import { visibleText } from '../../src/format/visible-text.ts'
 import { entryProblem, permissions, permissionsAtRisk } from '../../src/pages/tree/acl/acl-rules.ts'

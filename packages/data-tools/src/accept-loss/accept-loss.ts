@@ -1,11 +1,10 @@
 /** Lets a stopped server that no quorum of peers can repair continue with the data that is intact. */
 import { rmSync } from 'node:fs'
-import { checkStorage, type ServerConfig } from '@quorate/server'
-import {
-  checkRecoveryFinished,
-  GroupDirectories,
-  linkInheritedFiles,
-} from '@quorate/server/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { checkStorage } from '@quorate/server/storage/tree-stores'
+import { GroupDirectories } from '@quorate/server/storage/group-directories'
+import { linkInheritedFiles } from '@quorate/server/storage/inherited-files'
+import { checkRecoveryFinished } from '@quorate/server/storage/partition-check'
 import { commit } from '../commit/commit.ts'
 import { toolDisk, withDiskProgress } from '../files/tool-disk.ts'
 import { placesOfGroup } from '../history/history-files.ts'

@@ -1,6 +1,6 @@
 /** `quorate accept-loss --discard`: makes a stopped member give up its history, so that it takes that of its peers. */
-import type { ServerConfig } from '@quorate/server'
-import { checkRecoveryFinished } from '@quorate/server/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { checkRecoveryFinished } from '@quorate/server/storage/partition-check'
 import { commit } from '../commit/commit.ts'
 import { toolDisk } from '../files/tool-disk.ts'
 import { reasonOf } from '../reporting.ts'

@@ -6,18 +6,22 @@
  *    last kept transaction, so that every peer with more data wins an election.
  */
 import { randomBytes } from 'node:crypto'
-import { type Disk, type EpochName, readEpoch, versionDirectory } from '@quorate/log'
-import { type DurableMark, readAcceptedLoss, readDurableMark } from '@quorate/log/internal'
-import { epochOf, type Zxid } from '@quorate/protocol'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { type EpochName, readEpoch } from '@quorate/log/disk/epoch-files'
+import { readAcceptedLoss } from '@quorate/log/damage/accepted-loss'
+import { type DurableMark, readDurableMark } from '@quorate/log/damage/durable-mark'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
 import {
-  type ConsensusName,
-  consensusNames,
+  epochLimit,
   formatHardState,
   type HardState,
   hardStateFileName,
-  readEngineMarker,
-} from '@quorate/server'
-import { type Directories, epochLimit, parseHardState } from '@quorate/server/internal'
+  parseHardState,
+} from '@quorate/consensus/engine/hard-state'
+import { readEngineMarker } from '@quorate/server/storage/data-engine'
+import type { Directories } from '@quorate/server/storage/log-marker'
 import { ReplicaFiles } from '../commit/replica-files.ts'
 import { AcceptLossError } from './accept-loss-error.ts'
 import { unlessDamaged } from './prefix-bases.ts'

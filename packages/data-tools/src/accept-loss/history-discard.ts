@@ -7,23 +7,22 @@
  *    used twice. It votes at once, because a single server with the chosen history needs its vote.
  */
 import { basename } from 'node:path'
-import { type Disk, groupsDirectory, rethrow, versionDirectory } from '@quorate/log'
-import {
-  backupRecordName,
-  discardMarkerName,
-  discardMarkerText,
-  fileKinds,
-  historyEntries,
-  listFiles,
-  ofKind,
-  readDurableMark,
-  repairCountOf,
-  repairNoteName,
-  writeRepairNote,
-} from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
-import { formatHardState, hardStateFileName, readDataEngine } from '@quorate/server'
-import { restoredFileName } from '@quorate/server/internal'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { groupsDirectory } from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import { backupRecordName } from '@quorate/log/backup/stored-backups'
+import { discardMarkerName, discardMarkerText } from '@quorate/log/damage/discard-marker'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import { repairNoteName, writeRepairNote } from '@quorate/log/damage/repair-note'
+import { repairCountOf } from '@quorate/log/damage/set-aside'
+import { fileKinds } from '@quorate/log/directory/file-kinds'
+import { historyEntries } from '@quorate/log/directory/history-aside'
+import { listFiles, ofKind } from '@quorate/log/directory/inventory'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { formatHardState, hardStateFileName } from '@quorate/consensus/engine/hard-state'
+import { readDataEngine } from '@quorate/server/storage/data-engine'
+import { restoredFileName } from '@quorate/server/storage/restored-data'
 import type { Change } from '../commit/commit.ts'
 import { replacedFolderName, ReplicaFiles } from '../commit/replica-files.ts'
 import { copyFile } from '../history/history-files.ts'

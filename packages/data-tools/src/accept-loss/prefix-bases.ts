@@ -1,23 +1,28 @@
 /** The trees from which the intact part of a damaged history can start. */
 import {
-  type Disk,
   listLogs,
   listSnapshots,
-  loadAtOnce,
-  markerFormat,
-  mayBeDamage,
-  pendingReceivedState,
-  snapshotName,
-  rethrow,
   type SnapshotFile,
-  SnapshotWriter,
+  snapshotName,
   versionDirectory,
-  writeSnapshot,
-} from '@quorate/log'
-import { decode, txn, type Zxid } from '@quorate/protocol'
-import { nativePlatform as platform, ServerError } from '@quorate/server'
-import type { Directories } from '@quorate/server/internal'
-import { type KeyValueView, readStoredTree, readTreeRecord, Tree } from '@quorate/tree'
+} from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { markerFormat } from '@quorate/log/recovery/checkpoint-marker'
+import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
+import { mayBeDamage } from '@quorate/log/recovery/stored/open-store'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { pendingReceivedState } from '@quorate/log/transfer/received-state'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { ServerError } from '@quorate/server/lifecycle/server-error'
+import { nativePlatform as platform } from '@quorate/server/platform/native-platform'
+import type { Directories } from '@quorate/server/storage/log-marker'
+import { readTreeRecord } from '@quorate/tree/stored/format/tree-record'
+import type { KeyValueView } from '@quorate/tree/stored/ports/key-value-store'
+import { readStoredTree } from '@quorate/tree/stored/read-stored-tree'
+import { Tree } from '@quorate/tree/tree'
 import { backupPorts, readOnlyStores } from '../files/checkpoint-source.ts'
 import { copySnapshot, saveAsSnapshot } from '../history/history-files.ts'
 import { logAfter } from '../history/log-file.ts'

@@ -5,33 +5,24 @@
  *    server from trusting its files, and makes a repeated command continue from that folder.
  * 2. Every replaced file is kept as `damaged.<number>.<name>`. Each run uses a new number, so it overwrites none.
  */
-import {
-  type Disk,
-  listLogs,
-  listSnapshots,
-  pendingReceivedState,
-  rethrow,
-  versionDirectory,
-} from '@quorate/log'
-import {
-  damagedName,
-  durableMarkName,
-  historyEntries,
-  isForUndo,
-  isLogFolderLost,
-  type ListedFile,
-  moveAside,
-  readRepairNote,
-  refuseMixedDirectories,
-  refuseReceivedStore,
-  repairCountOf,
-  repairNoteName,
-  writeAcceptedLoss,
-  writeRepairNote,
-} from '@quorate/log/internal'
-import { formatZxid } from '@quorate/protocol'
-import { logMarkerPath, readDataEngine } from '@quorate/server'
-import { type Directories, findLostFiles, misplacedLogOf } from '@quorate/server/internal'
+import { listLogs, listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { pendingReceivedState, refuseReceivedStore } from '@quorate/log/transfer/received-state'
+import { writeAcceptedLoss } from '@quorate/log/damage/accepted-loss'
+import { durableMarkName } from '@quorate/log/damage/durable-mark'
+import { readRepairNote, repairNoteName, writeRepairNote } from '@quorate/log/damage/repair-note'
+import { damagedName, repairCountOf } from '@quorate/log/damage/set-aside'
+import { historyEntries, moveAside } from '@quorate/log/directory/history-aside'
+import type { ListedFile } from '@quorate/log/directory/inventory'
+import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
+import { isForUndo } from '@quorate/log/directory/undo-files'
+import { refuseMixedDirectories } from '@quorate/log/recovery/recovery'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import { readDataEngine } from '@quorate/server/storage/data-engine'
+import { type Directories, logMarkerPath } from '@quorate/server/storage/log-marker'
+import { findLostFiles } from '@quorate/server/storage/lost-files'
+import { misplacedLogOf } from '@quorate/server/storage/misplaced-log'
 import type { Change } from '../commit/commit.ts'
 import { ReplicaFiles } from '../commit/replica-files.ts'
 import {

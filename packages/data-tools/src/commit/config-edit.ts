@@ -1,11 +1,8 @@
 /** Changes that the offline tools make to the zoo.cfg of a stopped server. */
-import { rethrow } from '@quorate/log'
-import {
-  blockingConfigurationDisk,
-  editConfigBytes,
-  setZooCfgKey,
-  zooCfgValue,
-} from '@quorate/server'
+import { rethrow } from '@quorate/log/disk/steps'
+import { editConfigBytes } from '@quorate/config/sources/config-text'
+import { setZooCfgKey, zooCfgValue } from '@quorate/config/sources/zoo-cfg-edit'
+import { blockingConfigurationDisk } from '@quorate/server/membership-store/configuration-disk'
 import type { Launcher } from '../servers/stopped-servers.ts'
 
 /** Writes the file only if the edit changes it, so a read-only file that is already correct is accepted. */

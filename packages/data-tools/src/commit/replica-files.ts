@@ -3,28 +3,21 @@
  * it returns, and can be repeated after a crash. The disk must be a blocking one.
  */
 import { basename, dirname } from 'node:path'
+import { partitionGuardName, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { groupsDirectory, partitionMarkerName } from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import { type Entries, historyEntries, moveAside } from '@quorate/log/directory/history-aside'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import {
-  type Disk,
-  groupsDirectory,
-  partitionGuardName,
-  partitionMarkerName,
-  rethrow,
-  versionDirectory,
-  writeFileAtomically,
-} from '@quorate/log'
-import { type Entries, historyEntries, moveAside } from '@quorate/log/internal'
-import {
-  type ConsensusName,
   formatHardState,
   type HardState,
   hardStateFileName,
-  logMarkerPath,
-  logMarkerText,
   memberHardState,
-  readSmallFile,
-  writeEngineMarker,
-} from '@quorate/server'
-import type { Directories } from '@quorate/server/internal'
+} from '@quorate/consensus/engine/hard-state'
+import { readSmallFile, writeEngineMarker } from '@quorate/server/storage/data-engine'
+import { type Directories, logMarkerPath, logMarkerText } from '@quorate/server/storage/log-marker'
 
 /** The folder in `version-2` that keeps the files which a commit into this epoch has replaced. */
 export function replacedFolderName(epoch: number): string {

@@ -6,16 +6,14 @@
  *     <exchange>/server-<id>.json           a ServerReport: what the other machines must know about a server
  */
 import { basename, dirname } from 'node:path'
-import { type Disk, versionDirectory } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import {
-  type ConsensusName,
-  consensusNames,
-  conversionFileName,
-  membershipInNode,
-  readSmallFile,
-} from '@quorate/server'
-import { type Check, isCount, isText, listOf, parseJson, shape } from '@quorate/cluster/internal'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
+import { membershipInNode } from '@quorate/consensus/quorum/parse-membership'
+import { conversionFileName, readSmallFile } from '@quorate/server/storage/data-engine'
+import { type Check, isCount, isText, listOf, shape } from '@quorate/cluster/json-shapes'
+import { parseJson } from '@quorate/protocol/platform/json'
 import { ConvertError, type ConvertErrorCode } from './convert-error.ts'
 
 /** Server ids in ascending order. */

@@ -5,9 +5,10 @@
  * 2. All reports name the same participants, and no decision is made without all of them, so there is only one decision.
  */
 import { createHash } from 'node:crypto'
-import { formatZxid } from '@quorate/protocol'
-import type { ConsensusName, Membership } from '@quorate/server'
-import { labelsIn } from '@quorate/server/internal'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import type { HistoryDecision, HistoryReport, Roster, ServerReport } from './conversion-files.ts'
 import { contradiction, ConvertError } from './convert-error.ts'
 

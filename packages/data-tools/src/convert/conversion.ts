@@ -5,8 +5,8 @@
  * 2. Nothing that an abort cannot undo happens before all participants have reported.
  * 3. No local server is released before all are installed, so the chosen history does not change while it is copied.
  */
-import type { Disk } from '@quorate/log'
-import type { ConsensusName } from '@quorate/server'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { type Change, commit } from '../commit/commit.ts'
 import { type HistoryFiles, placesOfGroup, verifiedHistory } from '../history/history-files.ts'
 import type { Decision, HistoryDecision, ServerReport } from './conversion-files.ts'

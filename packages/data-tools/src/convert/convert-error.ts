@@ -1,4 +1,4 @@
-import { ConfigError } from '@quorate/server'
+import { ConfigError } from '@quorate/config/problems/config-problem'
 import { DirectoryError } from '../files/data-directory.ts'
 import { CodedError } from '../reporting.ts'
 import { ServerRuns } from '../servers/stopped-servers.ts'

@@ -1,5 +1,5 @@
 /** Changes the consensus engine of the stopped servers that a command line names. */
-import type { ConsensusName } from '@quorate/server'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { editConfigFile, withClusterId, withSetting } from '../commit/config-edit.ts'
 import { toolDisk, withDiskProgress } from '../files/tool-disk.ts'
 import type { Reporter } from '../reporting.ts'

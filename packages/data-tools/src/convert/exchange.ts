@@ -7,8 +7,8 @@
  *
  * Each server writes only its own files, and its history before its report. Copies from different machines can therefore be merged.
  */
-import type { Disk } from '@quorate/log'
-import type { Directories } from '@quorate/server/internal'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { Directories } from '@quorate/server/storage/log-marker'
 import { writeJson } from '../commit/replica-files.ts'
 import { copyHistory, placesOfGroup, verifiedHistory } from '../history/history-files.ts'
 import { type HistoryReport, readReport, type ServerReport } from './conversion-files.ts'

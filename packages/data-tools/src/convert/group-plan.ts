@@ -5,7 +5,7 @@
  * 2. A majority of the voters in that membership have reported intact replicas. Consecutive memberships differ by one voter, so the
  *    history has every acknowledged write, and no later membership has been committed.
  */
-import { parseMembership } from '@quorate/server'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import type { GroupDecision, PartitionDecision, ServerReport } from './conversion-files.ts'
 import { byHistory, checkHistories, decideHistory, holds, serversText } from './conversion-plan.ts'
 import { contradiction, ConvertError } from './convert-error.ts'

@@ -1,6 +1,8 @@
 /** Finds, besides the membership, the layout and the data groups in a root group's history. No tree is built. */
-import type { GroupRecord, Layout } from '@quorate/partition'
-import { decode, OpCode, txn as txnCodec, txnType } from '@quorate/protocol'
+import type { GroupRecord, Layout } from '@quorate/partition/model/records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txn as txnCodec, txnType } from '@quorate/protocol/txn/txn-records'
 import { MembershipTrace } from '../history/membership-trace.ts'
 
 /** Each entry of the control table is a child of this node. Its name is the key, with `%2F` for a slash. */

@@ -7,24 +7,24 @@
  * 3. The data groups of a partitioned server have no record or marker of their own, because they start only after the root group's check.
  */
 import { randomBytes } from 'node:crypto'
+import type { Disk } from '@quorate/log/disk/disk'
 import {
-  type Disk,
   groupsDirectory,
   readPartitionMarker,
-  rethrow,
   writePartitionMarker,
-} from '@quorate/log'
+} from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import {
-  type ConsensusName,
   conversionFileName,
-  type DirectoryTree,
-  type Membership,
-  parseMembership,
   readEngineMarker,
   readStoredEngine,
   writeEngineMarker,
-} from '@quorate/server'
-import { checkRecoveryFinished, GroupDirectories } from '@quorate/server/internal'
+} from '@quorate/server/storage/data-engine'
+import { type DirectoryTree, GroupDirectories } from '@quorate/server/storage/group-directories'
+import { checkRecoveryFinished } from '@quorate/server/storage/partition-check'
 import { ReplicaFiles, writeJson } from '../commit/replica-files.ts'
 import {
   copyHistory,

@@ -3,34 +3,28 @@
  * data of all its groups before its configuration. A server that starts after an interruption therefore migrates to the mode that it is
  * configured for.
  */
+import { listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import { isStoredDirectory } from '@quorate/log/recovery/checkpoint-marker'
+import type { PausedLoad } from '@quorate/log/recovery/sliced-load'
+import { migrateToMemory } from '@quorate/log/recovery/stored/migrate-to-memory'
 import {
-  isStoredDirectory,
-  listSnapshots,
-  migrateToMemory,
-  type PausedLoad,
-  pendingReceivedState,
   recoverStored,
   type StoredRecoveryOptions,
-  versionDirectory,
-} from '@quorate/log'
-import { replyOf } from '@quorate/log/internal'
-import { neededLogZxidIn } from '@quorate/replica/internal'
-import {
-  checkDirectoryEngine,
-  checkStorage,
-  nativeDecompressor,
-  nativePlatform,
-  readDataEngine,
-  type ServerConfig,
-  type StorageMode,
-  treeStoresOf,
-} from '@quorate/server'
-import {
-  checkRecoveryFinished,
-  examineStopped,
-  GroupDirectories,
-  linkInheritedFiles,
-} from '@quorate/server/internal'
+} from '@quorate/log/recovery/stored/stored-recovery'
+import { pendingReceivedState } from '@quorate/log/transfer/received-state'
+import { replyOf } from '@quorate/log/disk/background'
+import { neededLogZxidIn } from '@quorate/replica/change-journal/stopped-journal'
+import type { StorageMode } from '@quorate/config/keys/storage-keys'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { readDataEngine } from '@quorate/server/storage/data-engine'
+import { checkDirectoryEngine } from '@quorate/server/storage/engine-check'
+import { checkStorage, treeStoresOf } from '@quorate/server/storage/tree-stores'
+import { GroupDirectories } from '@quorate/server/storage/group-directories'
+import { linkInheritedFiles } from '@quorate/server/storage/inherited-files'
+import { checkRecoveryFinished } from '@quorate/server/storage/partition-check'
+import { examineStopped } from '@quorate/server/storage/stopped-verdict'
 import { editConfigFile, withSetting } from '../commit/config-edit.ts'
 import { showLoad, toolDisk } from '../files/tool-disk.ts'
 import type { Progress, Reporter } from '../reporting.ts'

@@ -1,25 +1,24 @@
 /** In a directory of the `rocksdb` mode, each `snapshot.ZXID` file only marks a checkpoint. The tools read that checkpoint instead. */
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import type { BackupSource } from '@quorate/log/backup/read-backup'
+import type { SnapshotFile } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { markerFormat, storedDataFormat } from '@quorate/log/recovery/checkpoint-marker'
+import type { SlicedLoad } from '@quorate/log/recovery/sliced-load'
 import {
-  type BackupSource,
-  type Disk,
-  markerFormat,
   readSnapshotInSlices,
   type ReadSnapshotOptions,
-  type SlicedLoad,
-  type SnapshotFile,
   type SnapshotSections,
-  storedDataFormat,
-} from '@quorate/log'
-import { formatZxid } from '@quorate/protocol'
-import {
-  nativeDecompressor,
-  nativePlatform,
-  RocksDirectory,
-  storeDirectoryOf,
-} from '@quorate/server'
-import { type KeyValueView, readStoredTree, readTreeRecord } from '@quorate/tree'
+} from '@quorate/log/snapshot/snapshot-reader'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { RocksDirectory } from '@quorate/server/storage/rocksdb/rocks-directory'
+import { storeDirectoryOf } from '@quorate/server/storage/rocksdb/store-files'
+import { readTreeRecord } from '@quorate/tree/stored/format/tree-record'
+import type { KeyValueView } from '@quorate/tree/stored/ports/key-value-store'
+import { readStoredTree } from '@quorate/tree/stored/read-stored-tree'
 import { toolDisk } from './tool-disk.ts'
 
 /** A scan needs no large cache. */

@@ -1,10 +1,11 @@
 /** A server that the command line names by its data directory, as `DATADIR` or `DATADIR:LOGDIR`, instead of by a zoo.cfg. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { parseIdentity, type ServerIdentity } from '@quorate/cluster'
-import { listLogs, listSnapshots, versionDirectory } from '@quorate/log'
-import { logMarkerPath, readSmallFile } from '@quorate/server'
-import { type Directories, identityFileName, readLogMarker } from '@quorate/server/internal'
+import { parseIdentity, type ServerIdentity } from '@quorate/cluster/join/identity'
+import { listLogs, listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import { readSmallFile } from '@quorate/server/storage/data-engine'
+import { type Directories, logMarkerPath, readLogMarker } from '@quorate/server/storage/log-marker'
+import { identityFileName } from '@quorate/config/membership/membership-files'
 import { CodedError } from '../reporting.ts'
 import { toolDisk } from './tool-disk.ts'
 

@@ -1,14 +1,9 @@
 /** The log and snapshot files that a directory stands for on the command line of `quorate log` and `quorate snapshot`. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  groupDirectory,
-  groupsDirectory,
-  listLogs,
-  listSnapshots,
-  versionDirectory,
-} from '@quorate/log'
-import { isBucketUrl } from '@quorate/server/internal'
+import { listLogs, listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import { groupDirectory, groupsDirectory } from '@quorate/log/disk/partition-marker'
+import { isBucketUrl } from '@quorate/config/storage/bucket-url'
 import { dataDirectoryOf, DirectoryError, namesDirectory } from './data-directory.ts'
 import { toolDisk } from './tool-disk.ts'
 

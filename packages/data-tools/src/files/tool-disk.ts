@@ -1,8 +1,9 @@
 /** The disk for the offline file tools. They serve no clients, so their fsyncs may block. */
 import { existsSync, lchownSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import type { DiskFile, LoadProgress, WriteOptions } from '@quorate/log'
-import { NodeDisk } from '@quorate/server'
+import type { DiskFile, WriteOptions } from '@quorate/log/disk/disk'
+import type { LoadProgress } from '@quorate/log/recovery/sliced-load'
+import { NodeDisk } from '@quorate/server/disk/node-disk'
 import type { Progress } from '../reporting.ts'
 
 /** Set during {@link withDiskProgress}. */

@@ -1,24 +1,24 @@
 /** Verifies, copies and fsyncs the snapshots and logs of a stopped server. The disk must be a blocking one. */
 import {
   type DataFile,
-  type Disk,
-  type DiskFile,
-  finishReceivedState,
-  groupDirectory,
   listLogs,
   listSnapshots,
   removeFiles,
-  rethrow,
   type SnapshotFile,
-  SnapshotWriter,
   versionDirectory,
-  writeSnapshot,
-} from '@quorate/log'
-import { indexAt, readFile } from '@quorate/log/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
-import type { Directories } from '@quorate/server/internal'
-import { type KeyValueView, StoredImage } from '@quorate/tree'
+} from '@quorate/log/disk/data-directories'
+import type { Disk, DiskFile } from '@quorate/log/disk/disk'
+import { groupDirectory } from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { finishReceivedState } from '@quorate/log/transfer/received-state'
+import { indexAt } from '@quorate/log/directory/inventory'
+import { readFile } from '@quorate/log/disk/read-file'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import type { Directories } from '@quorate/server/storage/log-marker'
+import type { KeyValueView } from '@quorate/tree/stored/ports/key-value-store'
+import { StoredImage } from '@quorate/tree/stored/stored-image'
 import { openMarkedCheckpoint } from '../files/checkpoint-source.ts'
 import { surveyTransactions } from './history-survey.ts'
 

@@ -1,31 +1,23 @@
 /** Reads the history of a stopped server as its next start would find it. Nothing is written, so the disk may be mounted read-only. */
 import { basename } from 'node:path'
-import {
-  type Disk,
-  listLogs,
-  loadAtOnce,
-  type LogTail,
-  pendingReceivedState,
-  readEpoch,
-  type ReadSnapshotOptions,
-  type RecoveryReport,
-  versionDirectory,
-} from '@quorate/log'
-import { readRepairNote, recoverReadOnly, refuseReceivedStore } from '@quorate/log/internal'
-import { epochOf, readLong, type Zxid } from '@quorate/protocol'
-import {
-  type DataEngine,
-  nativeDecompressor,
-  nativePlatform,
-  readDataEngine,
-} from '@quorate/server'
-import {
-  type Directories,
-  examineStopped,
-  markedZxidsIn,
-  withLogAdvice,
-} from '@quorate/server/internal'
-import type { TreeLoader } from '@quorate/tree'
+import { listLogs, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { readEpoch } from '@quorate/log/disk/epoch-files'
+import { recoverReadOnly, type RecoveryReport } from '@quorate/log/recovery/recovery'
+import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
+import type { ReadSnapshotOptions } from '@quorate/log/snapshot/snapshot-reader'
+import { pendingReceivedState, refuseReceivedStore } from '@quorate/log/transfer/received-state'
+import type { LogTail } from '@quorate/log/txn-log/torn-tail'
+import { readRepairNote } from '@quorate/log/damage/repair-note'
+import { readLong } from '@quorate/protocol/jute/bytes'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { type DataEngine, readDataEngine } from '@quorate/server/storage/data-engine'
+import type { Directories } from '@quorate/server/storage/log-marker'
+import { withLogAdvice } from '@quorate/server/storage/misplaced-log'
+import { examineStopped, markedZxidsIn } from '@quorate/server/storage/stopped-verdict'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import { readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
 import { toolDisk } from '../files/tool-disk.ts'
 import { logAfter } from './log-file.ts'

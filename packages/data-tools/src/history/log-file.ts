@@ -1,15 +1,12 @@
 /** Reads the log, and writes a new log file, on a blocking disk. */
-import {
-  type Disk,
-  type Done,
-  type LogTail,
-  rethrow,
-  TxnLog,
-  TxnLogReader,
-  type TxnLogReaderOptions,
-} from '@quorate/log'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
+import type { Disk, Done } from '@quorate/log/disk/disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import type { LogTail } from '@quorate/log/txn-log/torn-tail'
+import { TxnLogReader, type TxnLogReaderOptions } from '@quorate/log/txn-log/txn-log-reader'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
 
 export interface LoggedTransaction {
   readonly zxid: Zxid

@@ -1,7 +1,9 @@
 /** Finds the membership in a history: the data of `/zookeeper/config` in a snapshot, and what later reconfigurations wrote there. */
-import { decode, OpCode, txn as txnCodec, txnType } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
-import type { TreeLoader } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txn as txnCodec, txnType } from '@quorate/protocol/txn/txn-records'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 
 const systemPrefix = Buffer.from('/zookeeper/')
 

@@ -3,7 +3,7 @@
  *
  * The ranges are in ascending order and have gaps between them.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 interface ZxidRange {
   readonly first: Zxid

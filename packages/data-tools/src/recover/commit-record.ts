@@ -10,8 +10,9 @@
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { dynamicFilePath, readSmallFile } from '@quorate/server'
-import { parseJson } from '@quorate/cluster/internal'
+import { dynamicFilePath } from '@quorate/config/membership/dynamic-file'
+import { readSmallFile } from '@quorate/server/storage/data-engine'
+import { parseJson } from '@quorate/protocol/platform/json'
 import { toolDisk } from '../files/tool-disk.ts'
 
 export interface CommitRecord {

@@ -5,8 +5,10 @@
  *    voters therefore never outnumber the voters with that history. The remaining servers become observers.
  * 2. Its version is later than that of any membership of the old ensemble.
  */
-import { epochOf, type Zxid } from '@quorate/protocol'
-import { type ConsensusName, type Member, type Membership, membershipOf } from '@quorate/server'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { type Membership, membershipOf } from '@quorate/consensus/quorum/membership'
 import type { Survivor } from './survivor.ts'
 
 export interface MembershipChoice {

@@ -1,6 +1,7 @@
 /** Plans and performs the recovery of an ensemble that has lost a majority of its voters, in any of its groups. */
-import { printableJson } from '@quorate/log'
-import { type Member, ServerError } from '@quorate/server'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { ServerError } from '@quorate/server/lifecycle/server-error'
 import { commit } from '../commit/commit.ts'
 import { reasonOf } from '../reporting.ts'
 import { acceptsConnection, ServerRuns, withStoppedServers } from '../servers/stopped-servers.ts'

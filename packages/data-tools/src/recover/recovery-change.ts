@@ -12,17 +12,14 @@
 import { randomBytes } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { rethrow, versionDirectory } from '@quorate/log'
-import { acceptedLossName, writeAcceptedLoss } from '@quorate/log/internal'
-import {
-  blockingConfigurationDisk,
-  dynamicFilePath,
-  FileMembershipStore,
-  formatDynamicFile,
-  hardStateFileName,
-  makeDurableDirectory,
-  memberHardState,
-} from '@quorate/server'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { rethrow } from '@quorate/log/disk/steps'
+import { acceptedLossName, writeAcceptedLoss } from '@quorate/log/damage/accepted-loss'
+import { dynamicFilePath, formatDynamicFile } from '@quorate/config/membership/dynamic-file'
+import { hardStateFileName, memberHardState } from '@quorate/consensus/engine/hard-state'
+import { makeDurableDirectory } from '@quorate/server/disk/durable-directory'
+import { blockingConfigurationDisk } from '@quorate/server/membership-store/configuration-disk'
+import { FileMembershipStore } from '@quorate/server/membership-store/file-membership-store'
 import type { Change } from '../commit/commit.ts'
 import { editConfigFile, withClusterId } from '../commit/config-edit.ts'
 import { ReplicaFiles, writeJson, writeText } from '../commit/replica-files.ts'

@@ -6,8 +6,11 @@
  *    and their epochs must not be reused.
  * 3. Changes made by an unfinished commit are ignored. A later commit may name other survivors, and must rank their original state.
  */
-import { epochOf, makeZxid, type Zxid } from '@quorate/protocol'
-import { type ConsensusName, type Member, type Membership, membershipInNode } from '@quorate/server'
+import { epochOf, makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { membershipInNode } from '@quorate/consensus/quorum/parse-membership'
 import { lastCommonZxid } from '../history/zxid-ranges.ts'
 import { pairsOf } from '../servers/stopped-servers.ts'
 import { backupFolder } from './commit-record.ts'

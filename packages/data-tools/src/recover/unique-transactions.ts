@@ -1,8 +1,13 @@
 /** The transactions in one survivor's log that come after the last zxid common to all survivors. */
-import { isSuccessor, listLogs, LogFileReader, versionDirectory } from '@quorate/log'
-import { indexAt } from '@quorate/log/internal'
-import { decode, OpCode, opName, txn as txnCodec, type TxnBody, type Zxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
+import { listLogs, versionDirectory } from '@quorate/log/disk/data-directories'
+import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
+import { isSuccessor } from '@quorate/log/txn-log/log-format'
+import { indexAt } from '@quorate/log/directory/inventory'
+import { OpCode, opName } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txn as txnCodec, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { toolDisk } from '../files/tool-disk.ts'
 import type { Survivor } from './survivor.ts'
 

@@ -6,16 +6,20 @@ import { basename, dirname, resolve } from 'node:path'
 import {
   listLogs,
   listSnapshots,
-  loadAtOnce,
   type SnapshotFile,
   versionDirectory,
-} from '@quorate/log'
-import { findBackups, historyPattern, type StoredBackup } from '@quorate/log/internal'
-import { decode, OpCode, txn, type TxnBody, type Zxid } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
-import { accessPath, accessPolicyOf } from '@quorate/replica/internal'
-import type { Directories } from '@quorate/server/internal'
-import type { LatestAccess } from '@quorate/server/internal-tools'
+} from '@quorate/log/disk/data-directories'
+import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
+import { findBackups, historyPattern, type StoredBackup } from '@quorate/log/backup/stored-backups'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { accessPath } from '@quorate/replica/access/access-rules'
+import { accessPolicyOf } from '@quorate/replica/access/stored-access'
+import type { Directories } from '@quorate/server/storage/log-marker'
+import type { LatestAccess } from '@quorate/server/features/backup/restored-access'
 import { backupPorts, readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
 import { dataDirectoryOf } from '../files/data-directory.ts'
 import { toolDisk } from '../files/tool-disk.ts'

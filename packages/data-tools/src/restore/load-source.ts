@@ -2,27 +2,21 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import {
-  highestZxidAround,
-  loadScheduled,
-  loadState,
-  type RestorePorts,
-  type RestoreSource,
-} from '@quorate/backup/restore'
-import {
-  BackupError,
-  BackupState,
-  type Disk,
-  runSettling,
-  type ScratchTree,
-  type SlicedLoad,
-  versionDirectory,
-} from '@quorate/log'
-import { backupFolderPattern, findBackups } from '@quorate/log/internal'
-import { findGroupFolders } from '@quorate/partition/internal'
-import type { Zxid } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
-import { markedZxidsIn } from '@quorate/server/internal'
+import { loadScheduled } from '@quorate/backup/restore/load-scheduled'
+import { loadState } from '@quorate/backup/restore/load-state'
+import { highestZxidAround } from '@quorate/backup/restore/neighbouring-backups'
+import type { RestorePorts, RestoreSource } from '@quorate/backup/restore/restore-ports'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import { BackupState } from '@quorate/log/backup/backup-state'
+import { runSettling, type ScratchTree } from '@quorate/log/backup/scratch-tree'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { SlicedLoad } from '@quorate/log/recovery/sliced-load'
+import { backupFolderPattern, findBackups } from '@quorate/log/backup/stored-backups'
+import { findGroupFolders } from '@quorate/partition/restore/log-directories'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { markedZxidsIn } from '@quorate/server/storage/stopped-verdict'
 import { backupPorts } from '../files/checkpoint-source.ts'
 import { dataDirectoryOf } from '../files/data-directory.ts'
 import { PinnedDisk } from '../files/pinned-disk.ts'

@@ -1,4 +1,4 @@
-import type { RestorePorts } from '@quorate/backup/restore'
+import type { RestorePorts } from '@quorate/backup/restore/restore-ports'
 import type { Messages } from '../reporting.ts'
 
 /** The input of a restore, under paths that can be read more than once. Its messages use the names that the operator gave. */

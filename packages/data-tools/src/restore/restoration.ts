@@ -2,9 +2,10 @@
  * Restores the servers on this machine. It writes the new state for all servers, then blocks all from starting, and only then moves old
  * files aside. An interrupted restore therefore either has changed nothing, or can be finished without the backup and the logs.
  */
-import { type EpochTargets, RestoreError } from '@quorate/backup/restore'
-import type { BackupState } from '@quorate/log'
-import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
+import { RestoreError } from '@quorate/backup/restore/restore-error'
+import type { EpochTargets } from '@quorate/backup/restore/restored-epoch'
+import type { BackupState } from '@quorate/log/backup/backup-state'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { commit } from '../commit/commit.ts'
 import type { RestoredServer } from './restored-server.ts'
 

@@ -1,21 +1,19 @@
 /** The servers to restore, as their configuration files or data directories describe them. */
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { isStoredDirectory, versionDirectory } from '@quorate/log'
-import { epochOf } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
-import {
-  type CfgEntry,
-  type ConsensusName,
-  decodeConfigText,
-  hardStateFileName,
-  parseMyId,
-  parseZooCfg,
-  readRestoreMarker,
-  readSmallFile,
-  type ServerConfig,
-} from '@quorate/server'
-import { defaultBudgetBytes, type Directories } from '@quorate/server/internal'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { isStoredDirectory } from '@quorate/log/recovery/checkpoint-marker'
+import { epochOf } from '@quorate/protocol/txn/zxid'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { parseMyId } from '@quorate/config/ensemble/my-id'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { decodeConfigText } from '@quorate/config/sources/config-text'
+import { type CfgEntry, parseZooCfg } from '@quorate/config/sources/zoo-cfg'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import { hardStateFileName } from '@quorate/consensus/engine/hard-state'
+import { readRestoreMarker, readSmallFile } from '@quorate/server/storage/data-engine'
+import type { Directories } from '@quorate/server/storage/log-marker'
+import { defaultBudgetBytes } from '@quorate/server/storage/rocksdb/memory-shares'
 import { replacedFolderName } from '../commit/replica-files.ts'
 import {
   checkSelfContained,

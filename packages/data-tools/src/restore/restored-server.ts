@@ -1,32 +1,26 @@
 /** The files of one stopped server during a restore. Nothing is deleted without a copy. The disk must be a blocking one. */
 import { createHash } from 'node:crypto'
-import {
-  type BackupState,
-  type Disk,
-  partitionMarkerName,
-  readSnapshot,
-  rethrow,
-  snapshotCopyAt,
-  snapshotName,
-  SnapshotWriter,
-  versionDirectory,
-  writeSnapshot,
-} from '@quorate/log'
-import { backupRecordName, listFiles, ofKind, readDurableMark } from '@quorate/log/internal'
-import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
+import type { BackupState } from '@quorate/log/backup/backup-state'
+import { snapshotName, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { partitionMarkerName } from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import { snapshotCopyAt } from '@quorate/log/snapshot/snapshot-copy'
+import { readSnapshot } from '@quorate/log/snapshot/snapshot-reader'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { backupRecordName } from '@quorate/log/backup/stored-backups'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import { listFiles, ofKind } from '@quorate/log/directory/inventory'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { hardStateFileName } from '@quorate/consensus/engine/hard-state'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
 import {
   conversionFileName,
-  hardStateFileName,
-  nativePlatform,
   readRestoreMarker,
   writeRestoreMarker,
-} from '@quorate/server'
-import {
-  identityFileName,
-  membershipFileName,
-  restoredFileName,
-  restoredFileText,
-} from '@quorate/server/internal'
+} from '@quorate/server/storage/data-engine'
+import { identityFileName, membershipFileName } from '@quorate/config/membership/membership-files'
+import { restoredFileName, restoredFileText } from '@quorate/server/storage/restored-data'
 import type { Change } from '../commit/commit.ts'
 import { replacedFolderName, ReplicaFiles, writeText } from '../commit/replica-files.ts'
 import { MembershipTrace } from '../history/membership-trace.ts'

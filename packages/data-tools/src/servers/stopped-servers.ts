@@ -1,16 +1,12 @@
 /** Finds the servers that a command line names, checks that they are stopped, and keeps them from starting while a tool works. */
 import { mkdirSync } from 'node:fs'
 import { connect } from 'node:net'
-import {
-  type ConsensusName,
-  DataLock,
-  lockDirectories,
-  type Member,
-  type Releasable,
-  ServerError,
-  type StorageMode,
-} from '@quorate/server'
-import type { Directories } from '@quorate/server/internal'
+import type { StorageMode } from '@quorate/config/keys/storage-keys'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { ServerError } from '@quorate/server/lifecycle/server-error'
+import { DataLock, lockDirectories, type Releasable } from '@quorate/server/storage/data-lock'
+import type { Directories } from '@quorate/server/storage/log-marker'
 import type { StoredMembership } from './stored-config.ts'
 
 export interface ServerList {

@@ -1,18 +1,16 @@
 /** Reads the configuration and the membership of a stopped server. Nothing is written. */
 import { resolve } from 'node:path'
 import { existsSync } from 'node:fs'
-import { versionDirectory } from '@quorate/log'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { MembershipFiles } from '@quorate/config/membership/membership-files'
+import { type ConfigSources, resolveConfig, type ServerConfig } from '@quorate/config/server-config'
+import { readConfigFile } from '@quorate/config/sources/config-text'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import {
   blockingConfigurationDisk,
-  type ConfigSources,
   type ConfigurationDisk,
-  FileMembershipStore,
-  type Membership,
-  type MembershipFiles,
-  readConfigFile,
-  resolveConfig,
-  type ServerConfig,
-} from '@quorate/server'
+} from '@quorate/server/membership-store/configuration-disk'
+import { FileMembershipStore } from '@quorate/server/membership-store/file-membership-store'
 import {
   checkSelfContained,
   dataDirectoryOf,

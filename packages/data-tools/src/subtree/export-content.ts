@@ -1,5 +1,6 @@
 /** Reads an export twice: once to validate all of it, and once for its nodes. It is UTF-8 or, with a byte order mark, UTF-16. */
-import { checkedPath, parentOf } from '@quorate/protocol/internal'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 import { type Progress, reasonOf } from '../reporting.ts'
 import {
   type ExportedNode,

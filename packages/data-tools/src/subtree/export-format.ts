@@ -9,11 +9,12 @@
  * Nodes have `sequence` since version 2, and `version` since version 3.
  */
 import type { Acl, ZooKeeper } from '@quorate/client'
-import { dataFields, permsText } from '@quorate/client/internal'
-import { printableJson } from '@quorate/log'
-import { ttlMax } from '@quorate/protocol'
-import { checkedPath } from '@quorate/protocol/internal'
-import { sequenceMax } from '@quorate/tree/internal'
+import { dataFields } from '@quorate/client/node/json-fields'
+import { permsText } from '@quorate/client/nodes/perms-text'
+import { printableJson } from '@quorate/log/tools/printable-text'
+import { ttlMax } from '@quorate/protocol/client/create-mode'
+import { checkedPath } from '@quorate/protocol/client/checked-path'
+import { sequenceMax } from '@quorate/tree/prepare/sequential-path'
 
 export type Client = ZooKeeper<'bytes'>
 

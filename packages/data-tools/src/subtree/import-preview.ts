@@ -1,7 +1,7 @@
 /** Compares an import with the tree, without changing anything. */
 import { isDeepStrictEqual } from 'node:util'
-import { unless } from '@quorate/client/internal-core'
-import { parentOf } from '@quorate/protocol/internal'
+import { unless } from '@quorate/client/zookeeper-error'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 import type { Client, ExportedNode } from './export-format.ts'
 import type { SubtreeImport } from './subtree-import.ts'
 

@@ -5,8 +5,8 @@
  * 1. The file has no counter for the parent, and the number is padded with zeros. A large one also needs a sibling near it.
  * 2. The number is just above the counter, so that passing it costs little, and a new node could soon collide with it.
  */
-import { parentOf } from '@quorate/protocol/internal'
-import { sequenceMax } from '@quorate/tree/internal'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import { sequenceMax } from '@quorate/tree/prepare/sequential-path'
 import type { Outline } from './export-content.ts'
 import type { ExportedNode } from './export-format.ts'
 

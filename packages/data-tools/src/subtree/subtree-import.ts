@@ -1,15 +1,11 @@
 /** Creates the nodes of an export. The whole file is validated before anything is written. */
 import { type Acl, childPath, openAcl, ZooKeeperError } from '@quorate/client'
-import { hasCode } from '@quorate/client/internal-core'
-import { parentOf } from '@quorate/protocol/internal'
+import { hasCode } from '@quorate/client/zookeeper-error'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 import { counted, type Messages, reasonOf, type Reporter } from '../reporting.ts'
-import {
-  type CounterLimits,
-  nodeExists,
-  olderLeader,
-  versionRisk,
-  withOlderLeader,
-} from '../undo/index.ts'
+import { nodeExists } from '../undo/node-states.ts'
+import { olderLeader, versionRisk, withOlderLeader } from '../undo/node-versions.ts'
+import type { CounterLimits } from '../undo/sequence-counters.ts'
 import type { ExportContent, Outline } from './export-content.ts'
 import { type Client, type ExportedNode, isSystemPath } from './export-format.ts'
 import { MissingSequences, sequenceAfter } from './missing-sequences.ts'

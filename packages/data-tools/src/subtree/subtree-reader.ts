@@ -1,8 +1,8 @@
 /** Reads a subtree depth first, in sorted order, with a bounded number of requests in flight. It is not an atomic view. */
 import { childPath, type NodeType, ZooKeeperError } from '@quorate/client'
-import { unless } from '@quorate/client/internal-core'
+import { unless } from '@quorate/client/zookeeper-error'
 import { reasonOf } from '../reporting.ts'
-import { sequenceOf } from '../undo/index.ts'
+import { sequenceOf } from '../undo/node-states.ts'
 import type { Client, ExportedNode } from './export-format.ts'
 import { SubtreeError } from './subtree-error.ts'
 

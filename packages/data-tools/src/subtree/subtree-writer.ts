@@ -7,16 +7,11 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
-import { hasCode, unless } from '@quorate/client/internal-core'
-import { parentOf } from '@quorate/protocol/internal'
-import {
-  type CounterLimits,
-  createAtVersion,
-  isAbove,
-  nodeExists,
-  raiseCounter,
-  setAtVersion,
-} from '../undo/index.ts'
+import { hasCode, unless } from '@quorate/client/zookeeper-error'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import { isAbove, nodeExists } from '../undo/node-states.ts'
+import { createAtVersion, setAtVersion } from '../undo/node-versions.ts'
+import { type CounterLimits, raiseCounter } from '../undo/sequence-counters.ts'
 import type { Client, ExportedNode } from './export-format.ts'
 
 export const existingChoices = ['fail', 'skip', 'overwrite'] as const

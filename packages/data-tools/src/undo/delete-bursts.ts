@@ -2,8 +2,9 @@
  * Summarises one partition group's deletes as bursts: one session's deletes without a long pause. It does no I/O.
  * Each delete of a client is in exactly one burst.
  */
-import { ChangeType, hiddenSession } from '@quorate/protocol'
-import { isAtOrBelow, parentOf } from '@quorate/protocol/internal'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { hiddenSession } from '@quorate/protocol/client/subtree-records'
+import { isAtOrBelow, parentOf } from '@quorate/protocol/client/path-relations'
 import { pauseMsMax, type Run, widen } from './delete-runs.ts'
 import type { Change } from './history-pages.ts'
 import { isMarker, itemOf } from './node-states.ts'

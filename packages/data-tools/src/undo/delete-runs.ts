@@ -2,8 +2,9 @@
  * Joins bursts of deletes into runs, and chooses the run that is likeliest to be the mistake (ADR 63). It does no I/O.
  * The rules are guesses, so a run that they pass over is reported unless it is clearly an application's routine.
  */
-import { ChangeType, hiddenSession } from '@quorate/protocol'
-import { isAtOrBelow, parentOf } from '@quorate/protocol/internal'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { hiddenSession } from '@quorate/protocol/client/subtree-records'
+import { isAtOrBelow, parentOf } from '@quorate/protocol/client/path-relations'
 import type { Change } from './history-pages.ts'
 import { isMarker } from './node-states.ts'
 

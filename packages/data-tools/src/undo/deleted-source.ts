@@ -6,8 +6,9 @@
  * 3. A re-created queue issues the old names again, until an undo writes its sequence marker. Those items are newer, whatever their values.
  * 4. Later changes are read after the live nodes, so a node that is missing because of a later delete is known as such.
  */
-import { ChangeFlag, ChangeType, type Stat } from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
+import { ChangeFlag, ChangeType } from '@quorate/protocol/client/change-records'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 import { counted } from '../reporting.ts'
 import { isInRun, type Run } from './delete-runs.ts'
 import { type Change, oldestFirst, type Point } from './history-pages.ts'

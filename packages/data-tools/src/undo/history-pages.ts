@@ -1,13 +1,13 @@
 /** Reads a subtree's history backwards, from each partition group that has a part of it. */
-import { readSubtreePage } from '@quorate/client/internal'
-import { hasCode } from '@quorate/client/internal-core'
-import {
-  ChangeStatus,
-  type SubtreeHistoryRequest,
-  type SubtreePage,
-  type SubtreeRecord,
-  type Zxid,
-} from '@quorate/protocol'
+import { readSubtreePage } from '@quorate/client/changes/undo-calls'
+import { hasCode } from '@quorate/client/zookeeper-error'
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
+import type {
+  SubtreeHistoryRequest,
+  SubtreePage,
+  SubtreeRecord,
+} from '@quorate/protocol/client/subtree-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { formatTime } from '../reporting.ts'
 import type { Client, Scope } from './node-states.ts'
 import { historyDenied, notCovered, type UndoError } from './undo-error.ts'

@@ -1,8 +1,9 @@
 /** A first reading of the history, which keeps no values. It turns the requested time into zxids, and finds the runs of deletes. */
-import { hex } from '@quorate/client/internal'
-import { unless } from '@quorate/client/internal-core'
-import { hiddenSession, type SubtreePage, type Zxid } from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
+import { hex } from '@quorate/client/node/json-fields'
+import { unless } from '@quorate/client/zookeeper-error'
+import { hiddenSession, type SubtreePage } from '@quorate/protocol/client/subtree-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 import { BurstFinder } from './delete-bursts.ts'
 import { halfDeleted, isSweep, joinBursts, likeliest, retryMsMax, type Run } from './delete-runs.ts'
 import {

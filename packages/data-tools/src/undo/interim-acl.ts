@@ -1,9 +1,9 @@
 /** The ACL that a node has while an undo works on it. It never lets anybody read a value who could not. */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, Perms } from '@quorate/client'
-import type { ClientInfo } from '@quorate/protocol'
-import { isAllowed, maskDigests } from '@quorate/tree'
-import { identityName, isAuthenticated } from '@quorate/tree/internal'
+import type { ClientInfo } from '@quorate/protocol/client/client-records'
+import { isAllowed, maskDigests } from '@quorate/tree/acl/acl-check'
+import { identityName, isAuthenticated } from '@quorate/tree/acl/identity'
 
 /** Estimates the user's permissions. The servers decide, so a wrong estimate only causes a refusal or a needless entry. */
 export class UserRights {

@@ -1,5 +1,6 @@
 /** Fills in the values that changes lack: from earlier writes in the history, then from this server's files, then from the others'. */
-import { ChangeFlag, ChangeType, wantedCountMax } from '@quorate/protocol'
+import { ChangeFlag, ChangeType } from '@quorate/protocol/client/change-records'
+import { wantedCountMax } from '@quorate/protocol/client/subtree-records'
 import { type Change, type HistoryPages, oldestFirst } from './history-pages.ts'
 import { checkCount, type Client, kindOf, type PastNode } from './node-states.ts'
 import { denied } from './undo-error.ts'

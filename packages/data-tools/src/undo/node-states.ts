@@ -1,9 +1,9 @@
 /** The two states that an undo compares, and the reading of the present one. */
 import { type Acl, childPath, type Stat, type ZooKeeper } from '@quorate/client'
-import { hasCode, unless } from '@quorate/client/internal-core'
-import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
-import { sequenceMarker } from '@quorate/tree/internal'
+import { hasCode, unless } from '@quorate/client/zookeeper-error'
+import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol/client/node-type'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import { sequenceMarker } from '@quorate/tree/prepare/sequential-path'
 import { denied, UndoError } from './undo-error.ts'
 
 export type Client = ZooKeeper<'bytes'>

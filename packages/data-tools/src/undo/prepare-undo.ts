@@ -1,10 +1,10 @@
 /** Reads both states and plans an undo. Nothing is written before `apply`. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Perms, ZooKeeperError } from '@quorate/client'
-import { hex } from '@quorate/client/internal'
-import { unless } from '@quorate/client/internal-core'
-import { hiddenSession } from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
+import { hex } from '@quorate/client/node/json-fields'
+import { unless } from '@quorate/client/zookeeper-error'
+import { hiddenSession } from '@quorate/protocol/client/subtree-records'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
 import {
   contests,

@@ -4,7 +4,7 @@
  * for each missing number.
  */
 import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
-import { sequenceMarker } from '@quorate/tree/internal'
+import { sequenceMarker } from '@quorate/tree/prepare/sequential-path'
 import { type Client, sequenceOf } from './node-states.ts'
 
 export interface CounterLimits {

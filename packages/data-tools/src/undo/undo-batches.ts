@@ -1,7 +1,11 @@
 /** Turns steps into multis, and splits those that are too long or have failed. */
 import { childPath, openAcl, type Stat } from '@quorate/client'
-import { CreateMode, type MultiOp, OpCode, type SessionId } from '@quorate/protocol'
-import { sequenceMarker, versionMark } from '@quorate/tree/internal'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import type { MultiOp } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { sequenceMarker } from '@quorate/tree/prepare/sequential-path'
+import { versionMark } from '@quorate/tree/prepare/write-request'
 import { sequenceOf, depthOf, type NodeState } from './node-states.ts'
 import type { CounterLimits } from './sequence-counters.ts'
 import { overwrites, type Step } from './undo-plan.ts'

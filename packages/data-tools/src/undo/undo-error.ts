@@ -1,4 +1,4 @@
-import { loginAdvice } from '@quorate/protocol/internal'
+import { loginAdvice } from '@quorate/protocol/client/login-advice'
 import { CodedError, counted } from '../reporting.ts'
 
 /** Why `quorate undo` failed. */

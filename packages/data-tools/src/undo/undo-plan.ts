@@ -1,8 +1,8 @@
 /** Compares the past with the present, and decides what to write. It does no I/O, and refuses before anything is written. */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, Perms } from '@quorate/client'
-import { parentOf } from '@quorate/protocol/internal'
-import { maskDigests } from '@quorate/tree'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import { maskDigests } from '@quorate/tree/acl/acl-check'
 import {
   isAbove,
   isUnwritten,

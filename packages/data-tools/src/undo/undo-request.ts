@@ -1,5 +1,5 @@
 /** What the command and the admin server ask of an undo. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ProgressState } from '../reporting.ts'
 import type { Client, LiveNodes, PastNodes, Scope, UndoLimit } from './node-states.ts'
 import type { CounterLimits } from './sequence-counters.ts'

@@ -6,9 +6,10 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, ZooKeeperError } from '@quorate/client'
-import { commitMulti } from '@quorate/client/internal'
-import { hasCode, unless } from '@quorate/client/internal-core'
-import { assertInvariant, type MultiOp } from '@quorate/protocol'
+import { commitMulti } from '@quorate/client/changes/undo-calls'
+import { hasCode, unless } from '@quorate/client/zookeeper-error'
+import type { MultiOp } from '@quorate/protocol/client/multi-records'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import {
   type Client,
   depthOf,

@@ -1,16 +1,12 @@
 /** The steps of a conversion on a disk in memory, interrupted at every operation. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import type { Disk, MemoryDisk } from '@quorate/log'
-import {
-  type ConsensusName,
-  consensusNames,
-  formatHardState,
-  memberHardState,
-  readDataEngine,
-  readEngineMarker,
-  ServerError,
-} from '@quorate/server'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
+import { formatHardState, memberHardState } from '@quorate/consensus/engine/hard-state'
+import { ServerError } from '@quorate/server/lifecycle/server-error'
+import { readDataEngine, readEngineMarker } from '@quorate/server/storage/data-engine'
 import type { ConversionRequest } from '../../src/convert/conversion-plan.ts'
 import { abortConversion, Conversion } from '../../src/convert/conversion.ts'
 import type { ConfiguredServer } from '../../src/convert/local-server.ts'

@@ -1,7 +1,7 @@
 /** The conversion of a partitioned ensemble, on a disk in memory. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import type { MemoryDisk } from '@quorate/log'
+import type { MemoryDisk } from '@quorate/log/disk/memory-disk'
 import { abortConversion } from '../../src/convert/conversion.ts'
 import {
   assertConverted,

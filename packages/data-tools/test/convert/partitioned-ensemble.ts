@@ -1,27 +1,23 @@
 /** The data of four stopped, partitioned servers on a disk in memory. */
 import assert from 'node:assert/strict'
-import {
-  type Disk,
-  MemoryDisk,
-  rethrow,
-  SnapshotWriter,
-  TxnLog,
-  writePartitionMarker,
-  writeSnapshot,
-} from '@quorate/log'
-import { encode, makeZxid, OpCode, type SessionId, txn } from '@quorate/protocol'
-import {
-  checkPartitioning,
-  type ConsensusName,
-  type DirectoryTree,
-  type Membership,
-  nativePlatform,
-  readDataEngine,
-  readEngineMarker,
-  type ServerConfig,
-} from '@quorate/server'
-import { GroupDirectories } from '@quorate/server/internal'
-import { Tree } from '@quorate/tree'
+import type { Disk } from '@quorate/log/disk/disk'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { writePartitionMarker } from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { readDataEngine, readEngineMarker } from '@quorate/server/storage/data-engine'
+import { type DirectoryTree, GroupDirectories } from '@quorate/server/storage/group-directories'
+import { checkPartitioning } from '@quorate/server/storage/partition-check'
+import { Tree } from '@quorate/tree/tree'
 import type { ConversionRequest } from '../../src/convert/conversion-plan.ts'
 import { Conversion } from '../../src/convert/conversion.ts'
 import type { ConfiguredServer } from '../../src/convert/local-server.ts'

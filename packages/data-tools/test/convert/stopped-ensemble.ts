@@ -1,23 +1,19 @@
 /** The data of three stopped servers on a disk in memory, and a disk that fails at a chosen operation. */
 import { readFileSync } from 'node:fs'
-import {
-  type Disk,
-  type DiskFile,
-  MemoryDisk,
-  rethrow,
-  SnapshotWriter,
-  TxnLog,
-  TxnLogReader,
-  writeSnapshot,
-} from '@quorate/log'
-import { encode, formatZxid, makeZxid, OpCode, type SessionId, txn } from '@quorate/protocol'
-import {
-  type ConsensusName,
-  formatHardState,
-  memberHardState,
-  nativePlatform,
-} from '@quorate/server'
-import { Tree } from '@quorate/tree'
+import type { Disk, DiskFile } from '@quorate/log/disk/disk'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import { formatZxid, makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import { formatHardState, memberHardState } from '@quorate/consensus/engine/hard-state'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { Tree } from '@quorate/tree/tree'
 import type { ConversionRequest } from '../../src/convert/conversion-plan.ts'
 import type { ConfiguredServer } from '../../src/convert/local-server.ts'
 import { membershipWith } from '../recover/sample-survivor.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import type { CommitRecord } from '../../src/recover/commit-record.ts'
 import { epochGap, planRecovery } from '../../src/recover/recovery-plan.ts'
 import { membershipWith, survivor } from './sample-survivor.ts'

@@ -1,5 +1,6 @@
 /** Survivors without files. */
-import { type Membership, parseMembership } from '@quorate/server'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import type { HistorySurvey } from '../../src/history/history-survey.ts'
 import type { Survivor, SurvivorConfiguration } from '../../src/recover/survivor.ts'
 import { ZxidRanges } from '../../src/history/zxid-ranges.ts'

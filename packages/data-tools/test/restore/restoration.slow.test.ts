@@ -1,17 +1,16 @@
 /** A restore that loses power at each of its disk operations. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { chooseEpoch } from '@quorate/backup/restore'
-import {
-  BackupState,
-  type Disk,
-  listLogs,
-  listSnapshots,
-  loadAtOnce,
-  replayLogs,
-} from '@quorate/log'
-import { epochOf } from '@quorate/protocol'
-import { type ConsensusName, nativePlatform as platform, readDataEngine } from '@quorate/server'
+import { chooseEpoch } from '@quorate/backup/restore/restored-epoch'
+import { BackupState } from '@quorate/log/backup/backup-state'
+import { replayLogs } from '@quorate/log/backup/log-replay'
+import { listLogs, listSnapshots } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
+import { epochOf } from '@quorate/protocol/txn/zxid'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import { nativePlatform as platform } from '@quorate/server/platform/native-platform'
+import { readDataEngine } from '@quorate/server/storage/data-engine'
 import { replacedFolderName } from '../../src/commit/replica-files.ts'
 import { epochTargetsOf, restore, resume, unfinishedZxid } from '../../src/restore/restoration.ts'
 import { RestoredServer } from '../../src/restore/restored-server.ts'

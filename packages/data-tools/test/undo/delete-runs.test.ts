@@ -1,8 +1,8 @@
 /** Generates the history of a mistaken recursive delete among applications, and compares the chosen run with the known answer. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ChangeType } from '@quorate/protocol'
-import { isAtOrBelow, parentOf } from '@quorate/protocol/internal'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { isAtOrBelow, parentOf } from '@quorate/protocol/client/path-relations'
 import * as fc from 'fast-check'
 import { BurstFinder } from '../../src/undo/delete-bursts.ts'
 import { isInRun, joinBursts, likeliest, rivalsOf } from '../../src/undo/delete-runs.ts'

@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 /** Why a backup cannot be restored as requested. */
 export type BackupErrorCode =

@@ -5,20 +5,16 @@
  * 2. Its zxid is in a new epoch, so that no server mistakes it for a point in its own history.
  * 3. It depends only on the input, the kept nodes and the epoch, so that machines which are restored separately agree.
  */
-import {
-  type Acl,
-  counterOf,
-  encode,
-  ErrorCode,
-  formatZxid,
-  makeZxid,
-  OpCode,
-  type SessionId,
-  txn,
-  type TxnBody,
-  utf8Encode,
-} from '@quorate/protocol'
-import { absent, type SnapshotImage, Tree, type TreeOptions } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import { counterOf, formatZxid, makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import { absent } from '@quorate/tree/store/node-store'
+import { Tree, type TreeOptions } from '@quorate/tree/tree'
 import type { SlicedLoad } from '../recovery/sliced-load.ts'
 import { BackupError } from './backup-error.ts'
 import {

@@ -1,5 +1,9 @@
 /** Advances a backup by the transaction logs that follow it. Nothing is skipped: a gap before the requested point is an error. */
-import { formatZxid, OpCode, type Platform, readLong, txnType, type Zxid } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readLong } from '@quorate/protocol/jute/bytes'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { listLogs, partitionGuardName } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { groupsDirectory } from '../disk/partition-marker.ts'

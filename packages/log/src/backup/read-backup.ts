@@ -1,6 +1,8 @@
 /** Reads a backup into a loader, verifies it, and finds its zxid. */
-import { formatZxid, type Platform, readLong, type Zxid } from '@quorate/protocol'
-import type { DigestHalves, TreeLoader } from '@quorate/tree'
+import { readLong } from '@quorate/protocol/jute/bytes'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { DigestHalves, TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import type { Disk } from '../disk/disk.ts'
 import { asError } from '../log-error.ts'
 import type { SlicedLoad } from '../recovery/sliced-load.ts'

@@ -1,13 +1,9 @@
 /** Holds the tree of a backup in a temporary store, so that a backup larger than memory can be restored. */
-import type { Platform } from '@quorate/protocol'
-import {
-  type KeyValueStore,
-  StoreBuilder,
-  type StoreDone,
-  Tree,
-  TreeError,
-  type TreeOptions,
-} from '@quorate/tree'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { StoreBuilder } from '@quorate/tree/stored/build/store-builder'
+import type { KeyValueStore, StoreDone } from '@quorate/tree/stored/ports/key-value-store'
+import { Tree, type TreeOptions } from '@quorate/tree/tree'
+import { TreeError } from '@quorate/tree/tree-error'
 
 export class ScratchTree {
   readonly builder: StoreBuilder

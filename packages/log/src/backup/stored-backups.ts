@@ -8,7 +8,8 @@
  *         version-2/log.ZXID         the committed transactions after the snapshot
  *         groups/N/version-2/log.ZXID
  */
-import { utf8Decode, type Zxid } from '@quorate/protocol'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { parseLogName, versionDirectory } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { groupsDirectory } from '../disk/partition-marker.ts'

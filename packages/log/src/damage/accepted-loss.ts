@@ -4,8 +4,8 @@
  *
  *     {"version":1,"epoch":8}
  */
-import { purePlatform } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import type { Disk, Done } from '../disk/disk.ts'
 import { writeFileAtomically } from '../disk/epoch-files.ts'
 import { readHead } from '../disk/read-file.ts'

@@ -10,7 +10,8 @@
  * 2. Apache ZooKeeper and earlier releases leave the file unchanged. They never remove committed transactions, and they truncate others
  *    only for a new leader. So `durable` is evidence only while the epoch on disk is still `epoch`.
  */
-import { counterOf, purePlatform, type Zxid } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Disk } from '../disk/disk.ts'
 import { readHead } from '../disk/read-file.ts'
 import { sectorBytes } from '../txn-log/log-format.ts'

@@ -4,7 +4,7 @@
  *
  *     {"version":1,"reason":"…","number":1,"isSetAside":false}
  */
-import { purePlatform } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { Disk, Done } from '../disk/disk.ts'
 import { writeFileAtomically } from '../disk/epoch-files.ts'
 import { readHead } from '../disk/read-file.ts'

@@ -1,6 +1,6 @@
 /** Lists the files of one replica by kind. A file without a row in file-kinds.ts is someone else's, and is never listed. */
-import type { Zxid } from '@quorate/protocol'
-import { unlessCode } from '@quorate/protocol/internal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { unlessCode } from '@quorate/protocol/platform/if-readable'
 import { type DataFile, fileSize } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { currentStoreOf, fileKinds, folderOf, type KindName, type Volume } from './file-kinds.ts'

@@ -1,5 +1,5 @@
 /** Whether a log is complete. Recovery, the background check and the data tools all use these rules. */
-import { counterOf, type Zxid } from '@quorate/protocol'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { listLogs, versionDirectory } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { isSuccessor } from '../txn-log/log-format.ts'

@@ -9,7 +9,8 @@
  *
  * Compatibility: Apache ZooKeeper keeps its schedule and `autopurge.snapRetainCount` until the disk is full.
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { logsBefore, snapshotRetainCountMin } from '../recovery/purge.ts'
 import { fileKinds, type Volume } from './file-kinds.ts'
 import { bytesOf, indexAt, type Inventory, ofKind, type StoredFile } from './inventory.ts'

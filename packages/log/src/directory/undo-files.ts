@@ -4,7 +4,7 @@
  * 1. The journal has every value that was written after its beginning. The last base before that, and the logs after it, have all others.
  * 2. Of the later bases, one is needed to take that place, and the first after each gap in the log.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { fileKinds } from './file-kinds.ts'
 import { indexAt, type ListedFile, ofKind, type StoredFile } from './inventory.ts'
 

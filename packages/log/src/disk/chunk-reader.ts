@@ -4,7 +4,7 @@
  * Callers read fields directly from {@link ChunkReader.bytes} at {@link ChunkReader.position}, after {@link ChunkReader.ensure} has
  * confirmed that the bytes are buffered.
  */
-import type { Platform } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import type { DiskFile } from './disk.ts'
 
 /** A sequential source of bytes. */

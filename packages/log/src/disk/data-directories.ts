@@ -4,8 +4,8 @@
  *     <dataLogDir>/version-2/log.<hex zxid of the first transaction in it>
  *     <dataDir>/version-2/snapshot.<hex zxid>[.gz|.snappy]
  */
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import type { Disk, Done } from './disk.ts'
 import { readFile } from './read-file.ts'
 

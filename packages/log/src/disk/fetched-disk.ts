@@ -5,7 +5,7 @@
  * 1. The code must have no effect before its last read, or else be able to continue after an exception from a read.
  * 2. It may catch those exceptions. Its result is then discarded, and everything that it missed is fetched together.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { asError } from '../log-error.ts'
 import { inBackground } from './background.ts'
 import type { Disk, DiskCall, DiskCallResults, DiskFile, Reply } from './disk.ts'

@@ -6,8 +6,8 @@
  * 2. Only the last write can leave a partial sector, at the end of a prefix. After each earlier write the sector was complete in the cache,
  *    and later data cannot reach the disk without that earlier data.
  */
-import { ByteArena } from '@quorate/protocol'
-import { CodedError } from '@quorate/protocol/internal'
+import { ByteArena } from '@quorate/protocol/jute/byte-arena'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 import { sectorBytes } from '../txn-log/log-format.ts'
 
 /** A failure as the platform reports it; `code` is ENOENT, ENOSPC, EIO or EBADF. */

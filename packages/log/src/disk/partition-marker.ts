@@ -8,7 +8,7 @@
  * The second file is named like the newest transaction log but is not a valid log. Apache ZooKeeper and earlier versions of Quorate
  * therefore refuse to start, and do not serve the root group as if it were the whole tree.
  */
-import { purePlatform } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { ReplicaPlaces } from '../directory/inventory.ts'
 import { LogError } from '../log-error.ts'
 import { partitionGuardName, versionDirectory } from './data-directories.ts'

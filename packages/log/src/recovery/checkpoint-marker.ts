@@ -6,7 +6,9 @@
  * A marker ends like a snapshot, so purging and truncation treat it as one. It does not start like one, so Apache ZooKeeper and
  * earlier versions of Quorate refuse the directory instead of starting with an empty tree.
  */
-import { JuteWriter, readInt32, type Zxid } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   listSnapshots,
   type SnapshotFile,

@@ -4,7 +4,7 @@
  * A purge keeps the newest N snapshots that look complete, and every log that may hold a record after the oldest of them: the logs that
  * start later, and the one that was being written when that snapshot was taken.
  */
-import { unlessCode } from '@quorate/protocol/internal'
+import { unlessCode } from '@quorate/protocol/platform/if-readable'
 import {
   type DataFile,
   listLogs,

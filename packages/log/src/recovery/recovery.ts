@@ -9,16 +9,11 @@
  * Compatibility: Apache ZooKeeper falls back to an older snapshot without checking that the log in between is complete, stops silently
  * at a damaged end marker in the middle of the log, and does not fsync what it recovers.
  */
-import {
-  assertInvariant,
-  counterOf,
-  InvariantError,
-  type Platform,
-  purePlatform,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
-import type { TreeLoader } from '@quorate/tree'
+import { assertInvariant, InvariantError } from '@quorate/protocol/platform/invariant'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import type { Decompressor } from '../snapshot/compression.ts'
 import {
   listLogs,

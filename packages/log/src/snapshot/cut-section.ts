@@ -4,7 +4,8 @@
  *
  *     int magic "QCut" · int version 1 · long length of what follows · the content
  */
-import { type JuteWriter, readInt32, readLong } from '@quorate/protocol'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { ChunkReader } from '../disk/chunk-reader.ts'
 
 const magic = 0x51437574

@@ -6,14 +6,11 @@
  *     long floor · long clock in ms · long stamp in ms              (entries are complete only after the zxid `floor`; see OutcomeBounds)
  *     the entries                                                   (see OutcomeImage)
  */
-import { type JuteWriter, readInt32, readLong } from '@quorate/protocol'
-import {
-  decodeOutcome,
-  type KeptOutcome,
-  type OutcomeBounds,
-  outcomeHeadBytes,
-  type OutcomeImage,
-} from '@quorate/tree'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { outcomeHeadBytes } from '@quorate/tree/outcomes/outcome-rings'
+import { decodeOutcome, type KeptOutcome } from '@quorate/tree/outcomes/outcome-table'
+import type { OutcomeBounds, OutcomeImage } from '@quorate/tree/outcomes/outcome-walk'
 import type { ChunkReader } from '../disk/chunk-reader.ts'
 
 const magic = 0x514f7574

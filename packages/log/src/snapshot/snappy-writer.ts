@@ -1,5 +1,5 @@
 /** Frames snappy blocks as snappy-java's SnappyOutputStream does, which is what ZooKeeper reads. The format is in snappy.ts. */
-import { JuteWriter } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { Compressor } from './compression.ts'
 import { asError } from '../log-error.ts'
 import { snappyMagic } from './snappy.ts'

@@ -6,7 +6,7 @@
  * A raw block is: varint uncompressed length · { tag · … }…. The two low bits of a tag give its type: 0 is a literal, and 1 to 3 are a copy
  * of earlier output, with an offset of 11 bits, 2 bytes or 4 bytes.
  */
-import { readInt32 } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { LogError } from '../log-error.ts'
 
 export const snappyMagic: readonly number[] = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]

@@ -1,6 +1,6 @@
 /** A snapshot file under any name, such as a backup. */
-import type { Zxid } from '@quorate/protocol'
-import { nameOf } from '@quorate/protocol/internal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { nameOf } from '@quorate/protocol/client/path-relations'
 import { parseSnapshotName, type SnapshotFile } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { readHead } from '../disk/read-file.ts'

@@ -12,7 +12,8 @@
  * The Adler-32 is never reset, so a later seal also covers the earlier ones. Every section ends in a seal. A reader can therefore detect
  * the sections by which seals match, regardless of the writer's settings, and can verify sections that it does not know.
  */
-import { type JuteWriter, readInt32, readUint32 } from '@quorate/protocol'
+import { readInt32, readUint32 } from '@quorate/protocol/jute/bytes'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 
 export const snapshotHeaderLength = 16
 const snapshotMagic = 0x5a4b534e

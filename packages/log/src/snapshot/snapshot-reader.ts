@@ -3,18 +3,13 @@
  *
  * A snapshot with a mismatched seal (checksum) is never served: the loader's `finish` is called only after the last seal is verified.
  */
-import {
-  type Acl,
-  InvariantError,
-  type Platform,
-  purePlatform,
-  readInt32,
-  readLong,
-  readSessionId,
-  statPersistedLength,
-  type Zxid,
-} from '@quorate/protocol'
-import type { DigestHalves, TreeLoader } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { statPersistedLength } from '@quorate/protocol/client/stat'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import { InvariantError } from '@quorate/protocol/platform/invariant'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { readSessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { DigestHalves, TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import { chunkBytesDefault, ChunkReader } from '../disk/chunk-reader.ts'
 import { readFile } from '../disk/read-file.ts'
 import type { Decompressor } from './compression.ts'

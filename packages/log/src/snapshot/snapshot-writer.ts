@@ -7,8 +7,10 @@
  *
  * Compatibility: Apache ZooKeeper writes periodic snapshots in place and without an fsync, so a crash can leave a partial one.
  */
-import { InvariantError, JuteWriter, type Platform, purePlatform } from '@quorate/protocol'
-import type { SnapshotImage } from '@quorate/tree'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { InvariantError } from '@quorate/protocol/platform/invariant'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import type { Compressor } from './compression.ts'
 import { writeCutSection } from './cut-section.ts'
 import { snapshotName } from '../disk/data-directories.ts'

@@ -1,19 +1,12 @@
 /** Formats a transaction as a line like that of Apache ZooKeeper's TxnLogToolkit, or as an object for JSON. */
-import {
-  type Acl,
-  decode,
-  base64Encode,
-  countPageEntries,
-  type PartitionTxn,
-  formatSessionId,
-  formatZxid,
-  OpCode,
-  opName,
-  type Txn,
-  txn as txnCodec,
-  type TxnBody,
-  utf8Decode,
-} from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { OpCode, opName } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { base64Encode } from '@quorate/protocol/platform/base64'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import { countPageEntries, type PartitionTxn } from '@quorate/protocol/txn/partition-txn'
+import { type Txn, txn as txnCodec, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import { formatSessionId, formatZxid } from '@quorate/protocol/txn/zxid'
 import { printableText } from './printable-text.ts'
 
 export { printableJson, printableText } from './printable-text.ts'

@@ -1,5 +1,6 @@
 /** Manual operations on a log file, for use while the server is stopped. They write a copy and never change the original. */
-import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
 import { readFile } from '../disk/read-file.ts'
 import { closing, handOver, type Step } from '../disk/steps.ts'

@@ -9,7 +9,7 @@
  * 2. Each start finishes the remaining steps for such a file before it looks for a snapshot. The file is renamed to a snapshot once no
  *    other snapshot or log is left.
  */
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type DataFile,
   listLogs,

@@ -7,14 +7,10 @@
  *
  * A snapshot from an Apache ZooKeeper leader gets no digest section, because its image may contain effects of later transactions.
  */
-import {
-  concatBytes,
-  formatZxid,
-  JuteWriter,
-  type Platform,
-  purePlatform,
-  type Zxid,
-} from '@quorate/protocol'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Disk, Done } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'
 import { LongFile } from '../disk/long-file.ts'

@@ -10,8 +10,9 @@
  * 1. The result does not depend on how the stream is split into chunks.
  * 2. Only one field of the stream is buffered, whatever lengths the stream declares.
  */
-import { readInt32, statPersistedLength } from '@quorate/protocol'
-import type { DigestHalves } from '@quorate/tree'
+import { statPersistedLength } from '@quorate/protocol/client/stat'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import type { DigestHalves } from '@quorate/tree/snapshot/snapshot-image'
 import { LogError } from '../log-error.ts'
 import { outcomeHeadLength, outcomeLengthAt } from '../snapshot/outcome-section.ts'
 import { stateTailMagic } from './state-tail.ts'

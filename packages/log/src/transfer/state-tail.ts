@@ -6,8 +6,8 @@
  * Apache ZooKeeper servers never receive it, because a learner must announce support (PeerCapability.outcomes). A Quorate leader's snapshot
  * is not fuzzy and its digest is known, so the resulting snapshot file has all sections.
  */
-import type { JuteWriter } from '@quorate/protocol'
-import type { SnapshotImage } from '@quorate/tree'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { OutcomeSection } from '../snapshot/outcome-section.ts'
 
 /** "QTai" */

@@ -1,5 +1,6 @@
 /** Compares one log file, while it is read, with the files before it. Only Apache ZooKeeper's files overlap; see repeated-records.ts. */
-import type { Platform, Zxid } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { DataFile } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { isUnreadable } from '../disk/read-file.ts'

@@ -4,14 +4,10 @@
  * Exact duplicates of earlier records, and no-op error records that reuse a zxid, are skipped (see repeated-records.ts), so the returned
  * zxids always increase.
  */
-import {
-  formatZxid,
-  type Platform,
-  purePlatform,
-  readInt32,
-  txnType,
-  type Zxid,
-} from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { chunkBytesDefault, ChunkReader, fileSource } from '../disk/chunk-reader.ts'
 import type { Disk, DiskFile } from '../disk/disk.ts'
 import { LogError } from '../log-error.ts'

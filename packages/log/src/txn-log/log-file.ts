@@ -6,7 +6,7 @@
  * 3. At most {@link unsyncedBytesMax} bytes are written without an fsync: each write is limited to that size, and starts only after the
  *    previous one has been fsynced.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
 import { asError } from '../log-error.ts'
 import { sectorBytes, unsyncedBytesMax } from './log-format.ts'

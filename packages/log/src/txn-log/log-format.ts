@@ -7,18 +7,11 @@
  *
  * A length of 0 marks the end: the bytes after the last record are preallocated zeros (see preallocation.ts).
  */
-import {
-  counterOf,
-  epochOf,
-  OpCode,
-  type Platform,
-  readInt32,
-  readLong,
-  readUint32,
-  txnHeaderLength,
-  writeInt32,
-  type Zxid,
-} from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, readLong, readUint32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 
 export const logHeaderLength = 16
 const logMagic = 0x5a4b4c47

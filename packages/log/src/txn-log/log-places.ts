@@ -2,7 +2,7 @@
  * A sparse index of record offsets, about one per megabyte, for log files that were written or read before. It lets a reader start in the
  * middle of a file without reading and checking everything before that point. Valid only while the files are append-only.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** Where the record of this zxid starts. */
 export interface LogPlace {

@@ -1,6 +1,9 @@
 /** Identifies the history of files that have no `durableMark`, or one of an earlier release, by the log files that begin an epoch. */
-import { counterOf, type Platform } from '@quorate/protocol'
-import { type HistoryRun, ifReadable, runCountMax, txnTimeMs } from '@quorate/protocol/internal'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { counterOf } from '@quorate/protocol/txn/zxid'
+import { type HistoryRun, runCountMax } from '@quorate/protocol/peer/lineage'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { txnTimeMs } from '@quorate/protocol/txn/txn-records'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { LogFileReader } from './log-file-reader.ts'

@@ -9,16 +9,11 @@
  * The follower can start a new file at any point of a repetition, and names it after its first record. So the first copy can be in any
  * earlier file, and the order of the names can differ from the order in which the files were written.
  */
-import {
-  ErrorCode,
-  OpCode,
-  readInt32,
-  txnDigestLength,
-  txnHeaderLength,
-  txnType,
-  writeInt32,
-  type Zxid,
-} from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { txnDigestLength, txnHeaderLength, txnType } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** A record, as `bytes[start, end)`. */
 export interface LoggedRecord {

@@ -13,15 +13,11 @@
  * 4. Everything else is damage, and is rejected. An fsynced sector that turned into zeros looks like a torn write here. The durable mark
  *    (durable-mark.ts) tells them apart.
  */
-import {
-  assertInvariant,
-  type Platform,
-  readInt32,
-  readUint32,
-  txnHeaderLength,
-  txnType,
-} from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { readInt32, readUint32 } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { txnHeaderLength, txnType } from '@quorate/protocol/txn/txn-records'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { chunkBytesDefault } from '../disk/chunk-reader.ts'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
 import {

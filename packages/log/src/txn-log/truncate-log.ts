@@ -7,7 +7,8 @@
  *
  * Compatibility: Apache ZooKeeper keeps one record too many if the zxid is not in the log, and does not remove newer snapshots.
  */
-import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { listLogs, listSnapshots, removeFiles } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
 import { whenRead } from '../disk/fetched-disk.ts'

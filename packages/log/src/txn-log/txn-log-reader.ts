@@ -8,7 +8,8 @@
  *    earlier file is accepted if the next file starts with the next zxid, or leaves no gap and a crash explains the tear.
  * 4. A record that Apache ZooKeeper has logged several times is returned once, in whichever files its copies are.
  */
-import { formatZxid, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { indexAt } from '../directory/inventory.ts'
 import { isLogGap } from '../directory/log-continuity.ts'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'

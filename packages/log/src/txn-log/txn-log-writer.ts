@@ -8,8 +8,11 @@
  * 4. A file is closed only once the next exists. If that cannot be created and the open file is gone from its directory, records go to
  *    the open file, and each sync tries again. The server's memory may then be the only copy of its data, so it must keep running.
  */
-import { assertInvariant, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
-import { codeProbe, ifReadable } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { logName } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'

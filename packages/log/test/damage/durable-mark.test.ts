@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { MemoryDisk } from '@quorate/log'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
 import {
   expectedZxidsOf,
   formatDurableMark,
   readDurableMark,
-  readRepairNote,
-} from '@quorate/log/internal'
+} from '../../src/damage/durable-mark.ts'
+import { readRepairNote } from '../../src/damage/repair-note.ts'
 
 const fixture = (name: string) =>
   readFileSync(new URL(`../fixtures/${name}.version-1`, import.meta.url))

@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  listFiles,
-  nextRemoval,
-  ofKind,
-  type Shortage,
-  type Situation,
-} from '@quorate/log/internal'
-import { listLogs, listSnapshots, MemoryDisk } from '@quorate/log'
+import { listFiles, ofKind } from '../../src/directory/inventory.ts'
+import { nextRemoval, type Shortage, type Situation } from '../../src/directory/removal.ts'
+import { listLogs, listSnapshots } from '../../src/disk/data-directories.ts'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
 import * as fc from 'fast-check'
 
 const retention = { snapRetainCount: 3, purgeIntervalMs: 1, purgeSizeBytes: 1_000 }

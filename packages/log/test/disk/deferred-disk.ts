@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import type { Disk, DiskBackground } from '@quorate/log'
-import { callBlocking, CallsInFlight } from '@quorate/log/internal'
+import type { Disk, DiskBackground } from '../../src/disk/disk.ts'
+import { callBlocking, CallsInFlight } from '../../src/disk/background.ts'
 
 const blocking = (): never => assert.fail('a file call blocks')
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryDisk, readEpoch, readPendingCurrentEpoch, rethrow, writeEpoch } from '@quorate/log'
+import { readEpoch, readPendingCurrentEpoch, writeEpoch } from '../../src/disk/epoch-files.ts'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { rethrow } from '../../src/disk/steps.ts'
 
 const directory = '/data/version-2'
 

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DiskError, MemoryDisk, readEpoch, recoverLog, rethrow } from '@quorate/log'
+import { readEpoch } from '../../src/disk/epoch-files.ts'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { DiskError } from '../../src/disk/memory-file.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import { recoverLog } from '../../src/tools/log-tools.ts'
 import { directory, writeLog } from '../log-builder.ts'
 
 /** A disk with a log and an epoch file, on which the `count`-th attempt to open, measure or read a file fails. */

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type Disk,
-  fileSize,
-  findPurgeable,
-  MemoryDisk,
-  rethrow,
-  writeFileAtomically,
-} from '@quorate/log'
-import { FetchedDisk, whenDiskIdle, whenRead } from '@quorate/log/internal'
+import { fileSize } from '../../src/disk/data-directories.ts'
+import type { Disk } from '../../src/disk/disk.ts'
+import { writeFileAtomically } from '../../src/disk/epoch-files.ts'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import { findPurgeable } from '../../src/recovery/purge.ts'
+import { whenDiskIdle } from '../../src/disk/background.ts'
+import { FetchedDisk, whenRead } from '../../src/disk/fetched-disk.ts'
 import { findDataEnd } from '../../src/txn-log/torn-tail.ts'
 import { DeferredDisk } from './deferred-disk.ts'
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Done, inSteps, rethrow, type Step, StepQueue } from '@quorate/log'
+import type { Done } from '../../src/disk/disk.ts'
+import { inSteps, rethrow, type Step, StepQueue } from '../../src/disk/steps.ts'
 
 const failure = new Error('EIO')
 const throwing: Step = () => rethrow(failure)

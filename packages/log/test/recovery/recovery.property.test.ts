@@ -2,15 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import {
-  MemoryDisk,
-  purge,
-  recover,
-  type Recovery,
-  rethrow,
-  SnapshotWriter,
-  TxnLog,
-} from '@quorate/log'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import { purge } from '../../src/recovery/purge.ts'
+import { recover, type Recovery } from '../../src/recovery/recovery.ts'
+import { SnapshotWriter } from '../../src/snapshot/snapshot-writer.ts'
+import { TxnLog } from '../../src/txn-log/txn-log-writer.ts'
 import { createTxn, randomOf } from '../log-builder.ts'
 import { RecordingTree } from '../recording-tree.ts'
 

@@ -1,22 +1,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import { findPurgeable, purge } from '../../src/recovery/purge.ts'
 import {
-  findPurgeable,
-  MemoryDisk,
-  purge,
-  readSnapshotInSlices,
   recover,
+  recoverReadOnly,
   type Recovery,
   type RecoveryOptions,
-  rethrow,
-  SnapshotWriter,
-  truncateLog,
-  truncateLogTail,
-  TxnLog,
-  writeSnapshot,
-} from '@quorate/log'
-import { markerBytes, recoverReadOnly } from '@quorate/log/internal'
-import { InvariantError } from '@quorate/protocol'
+} from '../../src/recovery/recovery.ts'
+import { readSnapshotInSlices } from '../../src/snapshot/snapshot-reader.ts'
+import { SnapshotWriter, writeSnapshot } from '../../src/snapshot/snapshot-writer.ts'
+import { truncateLog, truncateLogTail } from '../../src/txn-log/truncate-log.ts'
+import { TxnLog } from '../../src/txn-log/txn-log-writer.ts'
+import { markerBytes } from '../../src/recovery/checkpoint-marker.ts'
+import { InvariantError } from '@quorate/protocol/platform/invariant'
 import { listLogs } from '../../src/disk/data-directories.ts'
 import { createTxn, fixture, range, readZxids, writeLog } from '../log-builder.ts'
 import { RecordingTree } from '../recording-tree.ts'

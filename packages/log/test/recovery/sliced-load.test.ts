@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { rethrow } from '../../src/disk/steps.ts'
 import {
-  flushingPacing,
   loadAtOnce,
   loadInSlices,
   LoadProgressReporter,
-  rethrow,
   type SlicedLoad,
-} from '@quorate/log'
-import { readAll } from '@quorate/log/internal'
+} from '../../src/recovery/sliced-load.ts'
+import { flushingPacing } from '../../src/recovery/stored/flushing-pacing.ts'
+import { readAll } from '../../src/recovery/stored/store-check.ts'
 import { range } from '../log-builder.ts'
 
 const progress = { file: 'a', doneBytes: 1, totalBytes: 100 }

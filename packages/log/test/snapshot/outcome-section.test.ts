@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { listSnapshots } from '../../src/disk/data-directories.ts'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import { readSnapshot } from '../../src/snapshot/snapshot-reader.ts'
 import {
-  listSnapshots,
-  MemoryDisk,
-  readSnapshot,
-  rethrow,
   SnapshotWriter,
   type SnapshotWriterOptions,
   writeSnapshot,
-} from '@quorate/log'
-import { encode, OpCode, txn } from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+} from '../../src/snapshot/snapshot-writer.ts'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import { Tree } from '@quorate/tree/tree'
 import { RecordingTree } from '../recording-tree.ts'
 import { newTree, outcomesOf, session, treeWithChanges } from '../outcome-trees.ts'
 

@@ -1,20 +1,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { listSnapshots, type SnapshotFile } from '../../src/disk/data-directories.ts'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import type { Compressor } from '../../src/snapshot/compression.ts'
 import {
-  type Compressor,
   isPlausibleSnapshot,
-  listSnapshots,
-  MemoryDisk,
   readSnapshot,
-  rethrow,
-  type SnapshotFile,
   type SnapshotSections,
+} from '../../src/snapshot/snapshot-reader.ts'
+import {
   SnapshotWriter,
   type SnapshotWriterOptions,
   writeSnapshot,
-} from '@quorate/log'
-import type { SnapshotImage } from '@quorate/tree'
+} from '../../src/snapshot/snapshot-writer.ts'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { fixture } from '../log-builder.ts'
 import { RecordingTree } from '../recording-tree.ts'
 

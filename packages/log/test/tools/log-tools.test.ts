@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encode, OpCode, openAcl, type SessionId, txn, type TxnBody } from '@quorate/protocol'
-import {
-  chopLog,
-  describeTxn,
-  type LogCopy,
-  type LogCopyDone,
-  LogFileReader,
-  MemoryDisk,
-  recoverLog,
-  txnToJson,
-} from '@quorate/log'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { describeTxn, txnToJson } from '../../src/tools/describe-txn.ts'
+import { chopLog, type LogCopy, type LogCopyDone, recoverLog } from '../../src/tools/log-tools.ts'
+import { LogFileReader } from '../../src/txn-log/log-file-reader.ts'
 import { directory, fixture, readZxids, writeLog } from '../log-builder.ts'
 
 const path = `${directory}/log.1`

@@ -1,18 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteWriter, type SessionId } from '@quorate/protocol'
-import {
-  adoptReceivedState,
-  MemoryDisk,
-  type MemoryDiskOptions,
-  readSnapshot,
-  recover,
-  rethrow,
-  SnapshotWriter,
-  StateSpool,
-  truncateLog,
-  writeSnapshot,
-} from '@quorate/log'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { MemoryDisk, type MemoryDiskOptions } from '../../src/disk/memory-disk.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import { recover } from '../../src/recovery/recovery.ts'
+import { readSnapshot } from '../../src/snapshot/snapshot-reader.ts'
+import { SnapshotWriter, writeSnapshot } from '../../src/snapshot/snapshot-writer.ts'
+import { adoptReceivedState } from '../../src/transfer/received-state.ts'
+import { StateSpool } from '../../src/transfer/state-spool.ts'
+import { truncateLog } from '../../src/txn-log/truncate-log.ts'
 import { directory, range, writeLog } from '../log-builder.ts'
 import { RecordingTree } from '../recording-tree.ts'
 

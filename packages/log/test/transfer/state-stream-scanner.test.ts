@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { JuteWriter, openAcl, readAcl, type SessionId } from '@quorate/protocol'
-import { StateStreamScanner } from '@quorate/log'
+import { openAcl, readAcl } from '@quorate/protocol/client/acl'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { StateStreamScanner } from '../../src/transfer/state-stream-scanner.ts'
 import { RecordingTree } from '../recording-tree.ts'
 
 const stream = exampleStream()

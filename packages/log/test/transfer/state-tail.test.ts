@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  MemoryDisk,
-  readSnapshot,
-  type SnapshotSections,
-  StateSpool,
-  StateStreamScanner,
-  StateTail,
-} from '@quorate/log'
-import { JuteWriter } from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { readSnapshot, type SnapshotSections } from '../../src/snapshot/snapshot-reader.ts'
+import { StateSpool } from '../../src/transfer/state-spool.ts'
+import { StateStreamScanner } from '../../src/transfer/state-stream-scanner.ts'
+import { StateTail } from '../../src/transfer/state-tail.ts'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { Tree } from '@quorate/tree/tree'
 import { newTree, outcomesOf, session, treeWithChanges } from '../outcome-trees.ts'
 
 const directory = '/log/version-2'

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  encode,
-  OpCode,
-  type SessionId,
-  txn,
-  type TxnBody,
-  txnType,
-  type Zxid,
-} from '@quorate/protocol'
-import { LogFileReader, MemoryDisk, rethrow, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn, type TxnBody, txnType } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import { LogFileReader } from '../../src/txn-log/log-file-reader.ts'
+import { settleTail } from '../../src/txn-log/torn-tail.ts'
+import { TxnLogReader } from '../../src/txn-log/txn-log-reader.ts'
+import { TxnLog } from '../../src/txn-log/txn-log-writer.ts'
 import { createTxn, directory, randomOf, range, readZxids, writeLog } from '../log-builder.ts'
 
 const recordLength = 13 + createTxn(1).length

@@ -1,8 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LogFileReader, type LogTail, MemoryDisk, unsyncedBytesMax } from '@quorate/log'
-import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from '@quorate/log/internal'
-import { concatBytes, purePlatform } from '@quorate/protocol'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { LogFileReader } from '../../src/txn-log/log-file-reader.ts'
+import {
+  frameLength,
+  logHeaderLength,
+  unsyncedBytesMax,
+  writeLogHeader,
+  writeRecord,
+} from '../../src/txn-log/log-format.ts'
+import type { LogTail } from '../../src/txn-log/torn-tail.ts'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import { createTxn, range } from '../log-builder.ts'
 
 function framed(txn: Uint8Array): Uint8Array {

@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  DiskError,
-  type Done,
-  LogFileReader,
-  MemoryDisk,
-  rethrow,
-  TxnLog,
-  TxnLogReader,
-} from '@quorate/log'
+import type { Done } from '../../src/disk/disk.ts'
+import { MemoryDisk } from '../../src/disk/memory-disk.ts'
+import { DiskError } from '../../src/disk/memory-file.ts'
+import { rethrow } from '../../src/disk/steps.ts'
+import { LogFileReader } from '../../src/txn-log/log-file-reader.ts'
+import { TxnLogReader } from '../../src/txn-log/txn-log-reader.ts'
+import { TxnLog } from '../../src/txn-log/txn-log-writer.ts'
 import { preallocationStep } from '../../src/txn-log/preallocation.ts'
-import { encode, JuteReader, OpCode, type SessionId, txn } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { createTxn, directory, fixture, range, readZxids, writeLog } from '../log-builder.ts'
 
 test('the records of a log of Apache 3.9 are written to the same bytes', () => {

@@ -1,5 +1,5 @@
 /** Measures the groups' load on request. Any number of requests causes at most two samples a second. */
-import type { Appointment } from '@quorate/consensus'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import { LoadMeter, type LoadSample } from '../balancer/load-meter.ts'
 import { Survey } from '../balancer/survey.ts'
 import type { GroupStatus } from '../model/commands.ts'

@@ -1,6 +1,6 @@
 /** Checks a request of `OpCode.partitionAdmin`. Unknown fields are ignored, so that a later release can add some. */
-import { pathProblem } from '@quorate/protocol'
-import { isJsonObject, parseJson } from '@quorate/protocol/internal'
+import { pathProblem } from '@quorate/protocol/client/path'
+import { isJsonObject, parseJson } from '@quorate/protocol/platform/json'
 import { type AdminCall, unitPageLengthMax } from './admin-messages.ts'
 
 export const requestLengthMax = 65_536

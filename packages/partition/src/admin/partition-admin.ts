@@ -2,10 +2,16 @@
  * Answers `OpCode.partitionAdmin` on any server. Listing needs the READ permission on the nodes above the units. A move needs ADMIN on
  * them, or a superuser if the settings require one.
  */
-import { ErrorCode, Perms } from '@quorate/protocol'
-import type { ReplicaOptions } from '@quorate/replica'
-import { type AccessPolicy, mayReadHistory, Right } from '@quorate/replica/internal'
-import { absent, type Identity, isAllowed, isSuper, type Tree } from '@quorate/tree'
+import { Perms } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
+import type { AccessPolicy } from '@quorate/replica/access/access-policy'
+import { Right } from '@quorate/replica/access/grant-tree'
+import { mayReadHistory } from '@quorate/replica/change-streams/serving/past-guard'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { type Identity, isSuper } from '@quorate/tree/acl/identity'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { quotedUnit } from '../balancer/decisions/step.ts'
 import { Survey } from '../balancer/survey.ts'
 import type { AdminHandler } from '../gateway/gateway-parts.ts'

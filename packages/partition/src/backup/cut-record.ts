@@ -1,6 +1,7 @@
 /** What a backup records about its cut, so that each group's log can be replayed on top of it. It is stored as JSON. */
-import type { Platform, Zxid } from '@quorate/protocol'
-import type { DigestHalves } from '@quorate/tree'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { DigestHalves } from '@quorate/tree/snapshot/snapshot-image'
 import type { GroupId } from '../model/records.ts'
 
 /** The state of one group after a transaction of its log. */

@@ -5,9 +5,10 @@
  * A backup needs an image of every group at once, and a busy replica may write one snapshot after another. So after it has refused a
  * backup, a replica begins no periodic snapshot until a backup has read its image, or for the time of a lease.
  */
-import type { Appointment, Clock } from '@quorate/consensus'
-import { JuteWriter } from '@quorate/protocol'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { Appointment, Clock } from '@quorate/consensus/engine/peer-link'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import { refused } from '../channel/call-codec.ts'
 import { type QueryTable, succeeded } from '../group/queries/query-table.ts'
 import type { BackupQueries, Outcome } from '../model/commands.ts'

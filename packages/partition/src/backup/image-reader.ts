@@ -1,5 +1,6 @@
 /** Reads the image of one group through `readImage` queries, as records that may span pages. */
-import { JuteError, JuteReader } from '@quorate/protocol'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { GroupId } from '../model/records.ts'
 import { ask, type BackupParts } from './backup-calls.ts'
 

@@ -6,15 +6,14 @@
  * 2. The root group's nodes come first, so the parent of every unit precedes it.
  * 3. Memory holds the sessions, the ACLs and about one page of nodes.
  */
-import type { Appointment } from '@quorate/consensus'
-import {
-  aclList,
-  type JuteReader,
-  JuteWriter,
-  statPersistedLength,
-  type Zxid,
-} from '@quorate/protocol'
-import { type DigestHalves, SnapshotCheck, type SnapshotImage } from '@quorate/tree'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { aclList } from '@quorate/protocol/client/acl'
+import { statPersistedLength } from '@quorate/protocol/client/stat'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
+import type { DigestHalves, SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import type { BackupParts } from './backup-calls.ts'

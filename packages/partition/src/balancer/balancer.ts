@@ -4,7 +4,7 @@
  * 1. One round runs at a time. Load and leaders are decided once per interval. Changes of replicas are followed more often.
  * 2. Everything that outlives a round is in the root group's records, so the next leader finishes it.
  */
-import type { Appointment } from '@quorate/consensus'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import { moveObstacle } from '../health/ensemble-health.ts'
 import type { GroupStatus } from '../model/commands.ts'
 import { type GroupRecord, rootGroup } from '../model/records.ts'

@@ -4,7 +4,10 @@
  *     call    = string JSON {name, args} · buffer payload
  *     outcome = string JSON Outcome · [buffer payload]
  */
-import { JuteError, JuteReader, JuteWriter, type Platform } from '@quorate/protocol'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import type { CallName, Outcome, Refusal } from '../model/commands.ts'
 
 export interface DecodedCall {

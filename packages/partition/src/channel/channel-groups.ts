@@ -1,5 +1,5 @@
 /** Reaches the groups through channels. Work that finds no channel waits for one search among the group's hosts. */
-import type { Appointment } from '@quorate/consensus'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import type { CallName, Calls, Outcome } from '../model/commands.ts'
 import { type GroupId, rootGroup, type StatZxid } from '../model/records.ts'
 import type { Environment } from '../ports/environment.ts'

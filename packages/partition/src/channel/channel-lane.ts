@@ -1,5 +1,5 @@
 /** The gateway's end of a lane. */
-import { readInt32 } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
 import type { StatZxid } from '../model/records.ts'
 import type {
   Handover,

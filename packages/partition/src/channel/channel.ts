@@ -5,7 +5,7 @@
  * 1. It writes at most once per event-loop iteration.
  * 2. When it ends, its lanes are closed before its barriers and calls fail.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { CallName, Outcome } from '../model/commands.ts'
 import type { StatZxid } from '../model/records.ts'
 import type { Environment } from '../ports/environment.ts'

@@ -1,6 +1,9 @@
 /** Turns messages into the byte stream of a channel, and back. */
-import type { PeerLink } from '@quorate/consensus'
-import { JuteReader, JuteWriter, type Platform, readInt32, writeInt32 } from '@quorate/protocol'
+import type { PeerLink } from '@quorate/consensus/engine/peer-link'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { malformed } from './call-codec.ts'
 import { type Message, readMessage, writeMessage } from './messages.ts'
 

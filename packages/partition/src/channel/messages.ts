@@ -9,9 +9,11 @@
  *
  * `id` numbers a lane, a call or a barrier. In `hello` it is the version, so that every release can read it.
  */
-import type { JuteReader, JuteWriter } from '@quorate/protocol'
-import type { Frame } from '@quorate/replica/internal'
-import type { Identity, WatchKind } from '@quorate/tree'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Frame } from '@quorate/replica/front/request-view'
+import type { Identity } from '@quorate/tree/acl/identity'
+import type { WatchKind } from '@quorate/tree/watches/watch-table'
 import type { GroupId, StatZxid } from '../model/records.ts'
 import type {
   Arrival,

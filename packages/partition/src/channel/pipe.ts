@@ -3,8 +3,13 @@
  *
  * 1. A link's listener is not called while its owner is running: never from within a method of that link, and never re-entered.
  */
-import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { JuteWriter } from '@quorate/protocol'
+import type {
+  Dialling,
+  DialListener,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 
 const keptBytesMax = 4 * 1_048_576
 

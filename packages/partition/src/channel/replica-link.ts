@@ -11,8 +11,9 @@ import type {
   DialListener,
   PeerLink,
   PeerLinkListener,
-} from '@quorate/consensus'
-import { assertInvariant, JuteError } from '@quorate/protocol'
+} from '@quorate/consensus/engine/peer-link'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { GroupId } from '../model/records.ts'
 import type { Environment } from '../ports/environment.ts'
 import { malformed } from './call-codec.ts'

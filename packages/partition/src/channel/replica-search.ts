@@ -5,7 +5,7 @@
  *    the replicas begin to serve at slightly different times, and a channel keeps its replica for as long as it has lanes.
  * 2. A remote replica that does not answer delays the search only until the local one serves.
  */
-import type { Appointment } from '@quorate/consensus'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import type { GroupId } from '../model/records.ts'
 import { type LinkListener, type LinkOptions, ReplicaLink } from './replica-link.ts'
 

@@ -7,7 +7,7 @@
  * 3. A channel becomes current only when its replica has applied everything that an earlier barrier or ordered call has shown. New ordered
  *    calls wait meanwhile, for a limited time, because otherwise a busy channel would never be replaced.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { CallName, Outcome } from '../model/commands.ts'
 import type { StatZxid } from '../model/records.ts'
 import type { Lane, LaneClient, LaneListener } from '../ports/groups.ts'

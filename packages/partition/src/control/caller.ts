@@ -1,5 +1,5 @@
 /** Calls to groups and timers as promises, for work that can be cancelled. After {@link Caller.cancel}, no promise settles. */
-import type { Appointment } from '@quorate/consensus'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import type { CallName, Calls, Outcome, Refusal } from '../model/commands.ts'
 import type { GroupId, StatZxid } from '../model/records.ts'
 import type { Environment } from '../ports/environment.ts'

@@ -4,7 +4,7 @@
  * A checkpoint's `mapZxid` is that of its oldest position. While a group is unavailable, every unit that moves therefore counts as
  * moved since the checkpoint, and its watches are restored with extra events instead of lost ones.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { countRemovedGroups, isGroupKnown } from '../model/owners.ts'
 import { type Checkpoint, type GroupId, rootGroup, type StatZxid } from '../model/records.ts'
 import { type ControlParts, defaultRetry } from './control-parts.ts'

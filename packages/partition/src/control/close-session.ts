@@ -5,7 +5,7 @@
  * while a write that the lock protects still lands in another. The root group deletes last, so the next holder of a lock outside the units
  * meets none of the session's nodes (ADR 70).
  */
-import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol'
+import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { SessionKey } from '../model/commands.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import type { GroupAccess } from '../ports/group-access.ts'

@@ -1,5 +1,5 @@
 /** Finds out which data groups are available, and how far each has committed. A group has at most one probe in flight. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { GroupId, StatZxid } from '../model/records.ts'
 import type { GroupAccess } from '../ports/group-access.ts'
 import type { Caller } from './caller.ts'

@@ -1,5 +1,5 @@
 /** Finishes the close of every session that is marked as closing: those that expired, and those that a gateway left half closed. */
-import { formatSessionId, type SessionId } from '@quorate/protocol'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import { finishClosing } from './close-session.ts'
 import type { ControlParts } from './control-parts.ts'
 

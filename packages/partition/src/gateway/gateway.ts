@@ -2,18 +2,16 @@
  * The backend of a partitioned server's front end. It is a proxy: each connection has a lane to every group that it uses, and each
  * group treats that lane as an ordinary client. The connections outlive the terms of the groups.
  */
-import { type SessionId, utf8Encode } from '@quorate/protocol'
-import type { ClientLink } from '@quorate/replica'
-import {
-  type AdmissionView,
-  type Backend,
-  changeLimitDefaults,
-  FrontEnd,
-  FrontStats,
-  zeroCounts,
-} from '@quorate/replica/internal'
-import { WatchTable } from '@quorate/tree'
-import { Reclaimer } from '@quorate/tree/internal'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { ClientLink } from '@quorate/replica/driver-port'
+import type { AdmissionView } from '@quorate/replica/admission/traffic-report'
+import { changeLimitDefaults } from '@quorate/replica/change-streams/serving/change-source'
+import { type Backend, FrontEnd } from '@quorate/replica/front/front-end'
+import { FrontStats } from '@quorate/replica/front/front-stats'
+import { zeroCounts } from '@quorate/replica/monitoring/metric-set'
+import { WatchTable } from '@quorate/tree/watches/watch-table'
+import { Reclaimer } from '@quorate/tree/store/reclaimer'
 import { isInUse } from '../model/owners.ts'
 import type { PlacementChange } from '../ports/placement.ts'
 import { ChangeFeeds } from './changes/change-feeds.ts'

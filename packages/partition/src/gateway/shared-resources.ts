@@ -1,6 +1,7 @@
 /** What all connections of a gateway use: its dependencies, its front end and its totals. It has no state of any one connection. */
-import type { FrontConnection, FrontEnd } from '@quorate/replica/internal'
-import type { WatchTable } from '@quorate/tree'
+import type { FrontConnection } from '@quorate/replica/front/front-connection'
+import type { FrontEnd } from '@quorate/replica/front/front-end'
+import type { WatchTable } from '@quorate/tree/watches/watch-table'
 import type { ChangeFeeds } from './changes/change-feeds.ts'
 import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
 

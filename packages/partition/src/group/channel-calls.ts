@@ -2,8 +2,8 @@
  * The calls of one channel. Commands go to the leader in order. A query runs once the channel's earlier commands have been answered, so
  * it sees their effects.
  */
-import type { Platform } from '@quorate/protocol'
-import type { GroupService } from '@quorate/replica'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { GroupService } from '@quorate/replica/group/group-service'
 import { decodeCall, encodeOutcome, refused } from '../channel/call-codec.ts'
 import type { CallName, Outcome } from '../model/commands.ts'
 import { type AnyQueries, hasQuery, runQuery } from './queries/query-table.ts'

@@ -6,15 +6,13 @@
  * 1. A stay holds either all events of its unit from the activation until now or until its release, or none.
  * 2. Stays are forgotten after a fixed time. Above a fixed total size, the largest one loses its events.
  */
-import {
-  type Acl,
-  assertInvariant,
-  type EventType,
-  JuteReader,
-  JuteWriter,
-  type Zxid,
-} from '@quorate/protocol'
-import type { Watcher } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { EventType } from '@quorate/protocol/client/watch-event'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Watcher } from '@quorate/tree/watches/watch-table'
 import type { GroupId, StatZxid } from '../model/records.ts'
 import { UnitFinder } from '../model/unit-finder.ts'
 import type { Arrival } from '../ports/groups.ts'

@@ -4,17 +4,19 @@
  * 1. Between terms, the channels whose lanes the replica holds stay open. All others are closed.
  * 2. A channel writes once per chunk of its input and once per event-loop iteration.
  */
-import type { Appointment, Clock, PeerLink, PeerLinkListener } from '@quorate/consensus'
-import type { Platform } from '@quorate/protocol'
-import {
-  type GroupLeader,
-  type GroupMode,
-  type GroupService,
-  type LeaderRules,
-  ServerReplica,
-  type ServerReplicaParts,
-} from '@quorate/replica'
-import type { ControlChange, Tree } from '@quorate/tree'
+import type {
+  Appointment,
+  Clock,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { ServerReplica, type ServerReplicaParts } from '@quorate/replica/composition/server-replica'
+import type { GroupMode } from '@quorate/replica/group/group-mode'
+import type { GroupService } from '@quorate/replica/group/group-service'
+import type { GroupLeader, LeaderRules } from '@quorate/replica/group/leader-rules'
+import type { ControlChange } from '@quorate/tree/partition/control-table'
+import type { Tree } from '@quorate/tree/tree'
 import type { EnsembleHealth } from '../health/ensemble-health.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import { UnitFinder } from '../model/unit-finder.ts'

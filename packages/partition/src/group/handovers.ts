@@ -9,11 +9,15 @@
  * 5. A recursive watch that a request sets above a unit covers only later events, so an adoption still sends the earlier ones. The lane gets
  *    `arrived` first, because the unit's other watches may still be on their way.
  */
-import { type JuteReader, Perms, WatcherType } from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
-import type { ClientConnection, GroupService, ReplicaOptions } from '@quorate/replica'
-import { isAllowed } from '@quorate/tree'
-import { isWithin } from '@quorate/tree/internal'
+import { Perms } from '@quorate/protocol/client/acl'
+import { WatcherType } from '@quorate/protocol/client/watch-event'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import type { ClientConnection } from '@quorate/replica/connection/client-connection'
+import type { GroupService } from '@quorate/replica/group/group-service'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { isWithin } from '@quorate/tree/partition/subtree-order'
 import type { Adoption } from '../channel/messages.ts'
 import { type CopyRecord, isServed } from '../model/records.ts'
 import type { Handover, WatchChange } from '../ports/groups.ts'

@@ -4,8 +4,9 @@
  * 1. A lane is dropped as soon as the replica applies a newer generation of its session. So its gateway never sees the transactions of the
  *    session's next connection, which a learner could mistake for the results of this lane's writes.
  */
-import { assertInvariant, formatSessionId, type SessionId } from '@quorate/protocol'
-import type { GroupService } from '@quorate/replica'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { GroupService } from '@quorate/replica/group/group-service'
 import type { LaneClient, LaneSession } from '../ports/groups.ts'
 import { attachmentKey, type Key, sessionKey, stored } from '../rules/control-keys.ts'
 import { type LaneHost, type LaneOutlet, ServedLane } from './served-lane.ts'

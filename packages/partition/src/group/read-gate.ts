@@ -1,14 +1,13 @@
 /** Decides whether a replica may answer a read. A malformed request passes, and the read handler reports it. */
-import {
-  AddWatchMode,
-  addWatchRequest,
-  ErrorCode,
-  JuteError,
-  type JuteReader,
-  OpCode,
-  setWatches2Request,
-} from '@quorate/protocol'
-import { operationOf, type ReadRequest, RequestView } from '@quorate/replica/internal'
+import { addWatchRequest, setWatches2Request } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { AddWatchMode } from '@quorate/protocol/client/watch-event'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { operationOf } from '@quorate/replica/front/operations'
+import { RequestView } from '@quorate/replica/front/request-view'
+import type { ReadRequest } from '@quorate/replica/requests/read-request'
 import { LaneError } from '../model/commands.ts'
 import type { LastUnit, ServedUnits } from './served-units.ts'
 

@@ -8,8 +8,9 @@
  *    other input waits in order until the next term.
  * 5. A data group's held channel is abandoned when a new lane can wait no longer, because the gateway opens all lanes on one channel.
  */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { assertInvariant, JuteError } from '@quorate/protocol'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { encodeOutcome, malformed, refused } from '../channel/call-codec.ts'
 import { MessageReader, MessageWriter } from '../channel/message-stream.ts'
 import { channelVersion, holdablePingId, type Message } from '../channel/messages.ts'

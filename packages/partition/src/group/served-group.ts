@@ -3,9 +3,10 @@
  *
  * 1. Between terms the tree may hold transactions that are not committed. The lanes and the journal follow them, but no query runs.
  */
-import type { Clock } from '@quorate/consensus'
-import type { GroupService, ReplicaOptions } from '@quorate/replica'
-import { stampedAt } from '@quorate/replica/internal'
+import type { Clock } from '@quorate/consensus/engine/peer-link'
+import type { GroupService } from '@quorate/replica/group/group-service'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
+import { stampedAt } from '@quorate/replica/change-streams/serving/stamp'
 import { ImageQueries } from '../backup/image-queries.ts'
 import { type CopyRecord, isServed } from '../model/records.ts'
 import { UnitFinder } from '../model/unit-finder.ts'

@@ -7,16 +7,17 @@
  *    clients then apply.
  * 4. While the replica holds the connection, notices are withheld with its output, and keep their places in it.
  */
-import { assertInvariant, ErrorCode, type JuteReader, OpCode } from '@quorate/protocol'
-import type {
-  ClientConnection,
-  ClientLink,
-  LaneClaim,
-  LanePort,
-  ReleaseReason,
-  ServerReplica,
-} from '@quorate/replica'
-import type { Identity } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { ClientConnection } from '@quorate/replica/connection/client-connection'
+import type { ClientLink } from '@quorate/replica/driver-port'
+import type { LanePort } from '@quorate/replica/group/lane-port'
+import type { LaneClaim } from '@quorate/replica/group/leader-rules'
+import type { ReleaseReason } from '@quorate/replica/hold/release-reason'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { Message } from '../channel/messages.ts'
 import { LaneError } from '../model/commands.ts'
 import type { LaneClient } from '../ports/groups.ts'

@@ -1,7 +1,8 @@
 /** Which paths a replica may show, according to its applied control table. */
-import type { Platform } from '@quorate/protocol'
-import { absent, type Tree } from '@quorate/tree'
-import { isWithin } from '@quorate/tree/internal'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
+import { isWithin } from '@quorate/tree/partition/subtree-order'
 import { type CopyRecord, isServed } from '../model/records.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import { copyOf, copyPrefix } from '../rules/control-keys.ts'

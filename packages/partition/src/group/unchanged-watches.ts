@@ -2,8 +2,9 @@
  * Proves from Stats that watches have missed nothing, when no journal has their events. The zxids in a unit's Stats rise across moves,
  * so they can be compared with a position of any group that the unit was in.
  */
-import { isAtOrBelow } from '@quorate/protocol/internal'
-import { absent, type Tree } from '@quorate/tree'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { StatZxid } from '../model/records.ts'
 import type { HandedWatch, Handover } from '../ports/groups.ts'
 import { findNode } from '../rules/unit-pins.ts'

@@ -1,6 +1,7 @@
 /** Runs journaled events against watches that were not registered when they happened. */
-import { EventType, utf8Encode, WatcherType } from '@quorate/protocol'
-import { type Watcher, type WatchKind, WatchTable } from '@quorate/tree'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { type Watcher, type WatchKind, WatchTable } from '@quorate/tree/watches/watch-table'
 import type { JournaledEvent } from './event-journal.ts'
 
 export type Watch = readonly [path: Uint8Array, kind: WatchKind]

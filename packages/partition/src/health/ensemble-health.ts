@@ -4,7 +4,7 @@ import {
   majorityOf,
   sparesNeeded,
   toleranceOf,
-} from '@quorate/consensus/internal'
+} from '@quorate/consensus/quorum/health'
 import { type GroupId, type GroupRecord, rootGroup } from '../model/records.ts'
 
 export interface EnsembleHealth {

@@ -5,7 +5,7 @@
  *    server out of service.
  * 2. A group without a leader delays the first check for a limited time only. Otherwise one lost group would make every server unready.
  */
-import type { GroupHealth } from '@quorate/consensus/internal'
+import type { GroupHealth } from '@quorate/consensus/quorum/health'
 import { Survey } from '../balancer/survey.ts'
 import { Caller } from '../control/caller.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'

@@ -1,5 +1,6 @@
 /** Derives what the parts of a partitioned server need from the driver of its root replica. */
-import type { ServerDriver, ServerReplicaParts, TermObserver } from '@quorate/replica'
+import type { ServerDriver, TermObserver } from '@quorate/replica/composition/server-driver'
+import type { ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import type { Environment } from '../ports/environment.ts'
 
 export function environmentOf({ driver, options }: ServerReplicaParts): Environment {

@@ -5,7 +5,8 @@
  * 1. A replica without data votes from the start only if its group has never had a leader. Any other replica starts as an observer,
  *    and learns its role from a leader that has given it the group's history. So empty replicas cannot form a majority.
  */
-import { type Membership, membershipOf, parseServerLine } from '@quorate/consensus'
+import { type Membership, membershipOf } from '@quorate/consensus/quorum/membership'
+import { parseServerLine } from '@quorate/consensus/quorum/server-line'
 import type { GroupRecord } from '../model/records.ts'
 
 export type GroupRole = 'voter' | 'observer'

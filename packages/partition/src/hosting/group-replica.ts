@@ -1,6 +1,6 @@
 /** One replica of a data group, built from the same kind of parts as the root group's replica. */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
-import type { ServerReplica, ServerReplicaParts } from '@quorate/replica'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import { GroupEndpoint } from '../group/group-endpoint.ts'
 import type { GroupId } from '../model/records.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'

@@ -2,10 +2,10 @@
 import type {
   Dialling,
   DialListener,
-  Membership,
   PeerLink,
   PeerLinkListener,
-} from '@quorate/consensus'
+} from '@quorate/consensus/engine/peer-link'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { GroupId } from '../model/records.ts'
 
 /** What a link to a replica carries: its engine's traffic, a channel from a gateway, or another replica's questions about changes. */

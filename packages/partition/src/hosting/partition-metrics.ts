@@ -1,5 +1,10 @@
 /** The metrics of the data groups and the gateway of a partitioned server. */
-import { countMetrics, gauge, type MetricSet, metricSet } from '@quorate/replica/internal'
+import {
+  countMetrics,
+  gauge,
+  metricSet,
+  type MetricSet,
+} from '@quorate/replica/monitoring/metric-set'
 import { gatewayCounts } from '../gateway/gateway-counts.ts'
 import type { PartitionNode } from './partition-node.ts'
 

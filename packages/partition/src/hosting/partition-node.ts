@@ -5,12 +5,20 @@
  * 1. The controller runs only while the root replica leads.
  * 2. Every link on the quorum port begins with a preamble, the root group's included.
  */
-import type { Dialling, DialListener, PeerLink, PeerLinkListener, Role } from '@quorate/consensus'
-import { progressLimitMs, rootHealthOf } from '@quorate/consensus/internal'
-import { assertInvariant } from '@quorate/protocol'
-import type { ServerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
-import type { AccessPolicy } from '@quorate/replica/internal'
-import type { Tree } from '@quorate/tree'
+import type {
+  Dialling,
+  DialListener,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
+import type { Role } from '@quorate/consensus/engine/terms'
+import { rootHealthOf } from '@quorate/consensus/quorum/health'
+import { progressLimitMs } from '@quorate/consensus/quorum/progress-watch'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { ServerDriver } from '@quorate/replica/composition/server-driver'
+import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
+import type { AccessPolicy } from '@quorate/replica/access/access-policy'
+import type { Tree } from '@quorate/tree/tree'
 import { partitionAdmin } from '../admin/partition-admin.ts'
 import { ChannelGroups } from '../channel/channel-groups.ts'
 import { connectPipe } from '../channel/pipe.ts'

@@ -9,7 +9,8 @@
  * 5. A replica that is replaced while it has another history than its peers is kept, because it may have the only copy of committed
  *    writes. One that `quorate recover` has replaced earlier is not.
  */
-import type { Dialling, DialListener, Membership } from '@quorate/consensus'
+import type { Dialling, DialListener } from '@quorate/consensus/engine/peer-link'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import { type GroupId, type GroupRecord, rootGroup } from '../model/records.ts'
 import { PartitionError } from '../partition-error.ts'
 import type { Environment } from '../ports/environment.ts'

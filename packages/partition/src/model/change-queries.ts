@@ -1,7 +1,10 @@
 /** The queries from which a gateway assembles change streams and histories. A replica without a journal refuses them as `invalid`. */
-import type { Acl, SubtreeHistoryRequest, SubtreePage } from '@quorate/protocol'
-import type { DeleteRun, LatestNode, PastBounds } from '@quorate/replica/internal'
-import type { Identity } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { SubtreeHistoryRequest, SubtreePage } from '@quorate/protocol/client/subtree-records'
+import type { PastBounds } from '@quorate/replica/access/past-bounds'
+import type { DeleteRun } from '@quorate/replica/change-journal/delete-runs'
+import type { LatestNode } from '@quorate/replica/change-streams/serving/change-source'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { GroupId, StatZxid } from './records.ts'
 
 /** A place in a group's journal: a stamped position, and the number of changes of the next transaction that have been passed. */

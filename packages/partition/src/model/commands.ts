@@ -2,9 +2,11 @@
  * What gateways and the controller ask of a group. A command is decided by the group's leader and logged, and is idempotent. A query
  * is answered by the replica that receives it.
  */
-import type { OutcomeQuestion, Zxid } from '@quorate/protocol'
-import type { LogCursor, LogPageHead, StepRefusal } from '@quorate/replica/internal'
-import type { Identity } from '@quorate/tree'
+import type { OutcomeQuestion } from '@quorate/protocol/client/outcome-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { LogCursor, LogPageHead } from '@quorate/replica/persistence/log-page'
+import type { StepRefusal } from '@quorate/replica/requests/subtree-plan'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { LogPoint } from '../backup/cut-record.ts'
 import type { EnsembleHealth } from '../health/ensemble-health.ts'
 import type { ChangeQueries } from './change-queries.ts'

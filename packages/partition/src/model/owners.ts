@@ -1,5 +1,5 @@
 /** Reads the placement map. */
-import { isAtOrBelow } from '@quorate/protocol/internal'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
 import { type GroupId, rootGroup } from './records.ts'
 import type { Placement } from '../ports/placement.ts'
 

@@ -1,5 +1,5 @@
 /** The replicated records of a partitioned ensemble. Each is stored as JSON in the control table of one group. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** Data groups are numbered from 1. A number is never reused. */
 export type GroupId = number

@@ -1,5 +1,8 @@
 /** Finds the unit of an encoded path. A path in the same unit as the previous one costs one comparison of bytes. */
-import { JuteWriter, type Platform, slash, utf8Length, utf8Write } from '@quorate/protocol'
+import { slash } from '@quorate/protocol/client/path'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Length, utf8Write } from '@quorate/protocol/platform/utf8'
 import type { UnitPatterns } from './unit-patterns.ts'
 
 export class UnitFinder {

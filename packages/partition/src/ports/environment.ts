@@ -1,7 +1,8 @@
 /** Time and logging, from the server or the simulator. */
-import type { Clock, LogCode } from '@quorate/consensus'
-import type { Platform } from '@quorate/protocol'
-import type { ReplicaReport } from '@quorate/replica'
+import type { Clock } from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { ReplicaReport } from '@quorate/replica/driver-port'
 
 export interface Environment {
   readonly serverId: number

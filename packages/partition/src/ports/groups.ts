@@ -1,6 +1,8 @@
 /** How the gateway and the controller of one server reach the groups. Each group has an ordered channel, local if possible. */
-import type { ClientLink, ResumedSession } from '@quorate/replica'
-import type { Identity, WatchKind } from '@quorate/tree'
+import type { ClientLink } from '@quorate/replica/driver-port'
+import type { ResumedSession } from '@quorate/replica/group/group-service'
+import type { Identity } from '@quorate/tree/acl/identity'
+import type { WatchKind } from '@quorate/tree/watches/watch-table'
 import type { CallName, Calls, Outcome } from '../model/commands.ts'
 import type { GroupId, StatZxid } from '../model/records.ts'
 

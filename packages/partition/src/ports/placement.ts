@@ -1,5 +1,6 @@
 /** The root group's records as this server has applied them. They are current after a barrier on the root group. */
-import type { Acl, SessionId, Zxid } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type {
   Checkpoint,
   Decision,

@@ -2,23 +2,17 @@
  * The part of a group's history that a recovery needs: the control table, the sessions, and the nodes down to the units' top nodes.
  * The contents of the units are skipped, so a group that is larger than memory can be read.
  */
-import {
-  type Acl,
-  decode,
-  encode,
-  formatSessionId,
-  OpCode,
-  PageReader,
-  type Platform,
-  readInt32,
-  type SessionId,
-  sessionIdOf,
-  txn,
-  txnType,
-  type Zxid,
-} from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
-import { Tree, type TreeLoader } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { PageReader } from '@quorate/protocol/txn/partition-txn'
+import { txn, txnType } from '@quorate/protocol/txn/txn-records'
+import { formatSessionId, type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
+import { Tree } from '@quorate/tree/tree'
 import type { SessionKey } from '../model/commands.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import { attachmentKey } from '../rules/control-keys.ts'

@@ -12,8 +12,12 @@
  * No usable copy is deleted here; the controller sweeps the released ones. So planning again after only some groups have got their
  * transactions chooses the same owners.
  */
-import { assertInvariant, OpCode, type SessionId, type TxnBody, type Zxid } from '@quorate/protocol'
-import { absent, rootNode, type Tree } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { absent, rootNode } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { SessionKey } from '../model/commands.ts'
 import {
   type CopyRecord,

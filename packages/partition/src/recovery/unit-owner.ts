@@ -4,7 +4,7 @@
  * Attempts are zxids of the root group, so they order all moves of a unit, also those that the root group has forgotten. A copy has
  * everything that was written before its attempt. The complete copy with the latest attempt is therefore the newest one.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type CopyRecord, type GroupId, rootGroup, type UnitRecord } from '../model/records.ts'
 
 /**

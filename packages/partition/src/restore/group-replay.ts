@@ -5,18 +5,18 @@
  *    must stay the same. Only a transaction that is skipped, or that touches other copies too, sets a new difference.
  * 2. A gap at the end of an epoch does not show in the zxids. It shows in the digests, the page numbers or the root group's checkpoints.
  */
-import { type Disk, LogError, TxnLogReader } from '@quorate/log'
-import {
-  encode,
-  JuteReader,
-  OpCode,
-  type PartitionTxn,
-  type Platform,
-  type Txn,
-  txn as txnCodec,
-  type Zxid,
-} from '@quorate/protocol'
-import type { DigestHalves, Tree } from '@quorate/tree'
+import type { Disk } from '@quorate/log/disk/disk'
+import { LogError } from '@quorate/log/log-error'
+import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { PartitionTxn } from '@quorate/protocol/txn/partition-txn'
+import { type Txn, txn as txnCodec } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { DigestHalves } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { LogPoint } from '../backup/cut-record.ts'
 import { type CopyRecord, rootGroup, type StatZxid } from '../model/records.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'

@@ -1,16 +1,14 @@
 /** Reads the snapshot of one group, which has a control table, stubs and incomplete copies besides the nodes that the group serves. */
-import { type BackupSource, readBackup } from '@quorate/log'
-import {
-  type Acl,
-  aclList,
-  JuteWriter,
-  openAcl,
-  type Platform,
-  readLong,
-  readSessionId,
-  statPersistedLength,
-} from '@quorate/protocol'
-import { SnapshotCheck, type Tree, type TreeLoader } from '@quorate/tree'
+import { type BackupSource, readBackup } from '@quorate/log/backup/read-backup'
+import { type Acl, aclList, openAcl } from '@quorate/protocol/client/acl'
+import { statPersistedLength } from '@quorate/protocol/client/stat'
+import { readLong } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { readSessionId } from '@quorate/protocol/txn/zxid'
+import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { LogPoint } from '../backup/cut-record.ts'
 
 const controlPath = '/zookeeper/partitions'

@@ -1,6 +1,8 @@
 /** Finds the folder with each group's logs and snapshots, in the directories of one or more servers or in copies of them. */
-import { type Disk, groupsDirectory, listLogs, versionDirectory } from '@quorate/log'
-import { namesIn } from '@quorate/log/internal'
+import { listLogs, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { groupsDirectory } from '@quorate/log/disk/partition-marker'
+import { namesIn } from '@quorate/log/directory/inventory'
 import { type GroupId, rootGroup } from '../model/records.ts'
 
 /** Such as `servers/zk1/data`. */

@@ -1,15 +1,11 @@
 /** A summary of consecutive transactions in one replica's log: what a restore must know about them before it applies any. */
-import { restoreEpochMargin } from '@quorate/log'
-import {
-  epochOf,
-  JuteReader,
-  OpCode,
-  type PartitionTxn,
-  partitionTxn,
-  type Platform,
-  txnHeader,
-  type Zxid,
-} from '@quorate/protocol'
+import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { partitionTxn, type PartitionTxn } from '@quorate/protocol/txn/partition-txn'
+import { txnHeader } from '@quorate/protocol/txn/txn-records'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type {
   Checkpoint,
   CopyRecord,

@@ -1,5 +1,7 @@
 /** Reads a checkpoint from the root group's log. It orders the data groups' transactions against the root group's without any clock. */
-import { type JuteReader, partitionTxn, type Zxid } from '@quorate/protocol'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { partitionTxn } from '@quorate/protocol/txn/partition-txn'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Checkpoint, GroupId } from '../model/records.ts'
 import { checkpointPrefix } from '../rules/control-keys.ts'
 

@@ -8,15 +8,12 @@
  *    known to be complete.
  * 3. No replay crosses a recovery, whose repairs change owners without a move.
  */
-import {
-  BackupError,
-  type BackupSource,
-  type BackupState,
-  listSnapshots,
-  partitionGuardName,
-  readSnapshotInSlices,
-} from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import type { BackupState } from '@quorate/log/backup/backup-state'
+import type { BackupSource } from '@quorate/log/backup/read-backup'
+import { listSnapshots, partitionGuardName } from '@quorate/log/disk/data-directories'
+import { readSnapshotInSlices } from '@quorate/log/snapshot/snapshot-reader'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type CutRecord, decodeCutRecord, type LogPoint } from '../backup/cut-record.ts'
 import {
   type CopyRecord,

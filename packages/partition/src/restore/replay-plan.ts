@@ -7,8 +7,8 @@
  * 3. Those pages hold all writes in the source. So the root group stops before a commit whose source was frozen too late.
  * 4. A data group stops at the requested time, or before it releases a unit that the root group's map still gives to it.
  */
-import { isSuccessor } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
+import { isSuccessor } from '@quorate/log/txn-log/log-format'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import { type CopyStep, isRecoveredBetween, type LogSpan, type MoveCommit } from './log-span.ts'
 import { missingLogs } from './restore-errors.ts'

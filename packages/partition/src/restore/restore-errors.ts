@@ -1,6 +1,6 @@
 /** The refusals of a point-in-time restore. Each names the group and the remedy. */
-import { BackupError } from '@quorate/log'
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import type { LogSpan } from './log-span.ts'
 

@@ -1,6 +1,9 @@
 /** Reads all log files of one replica, and divides them into spans at each gap, damage or recovery. */
-import { type Disk, listLogs, LogError, TxnLogReader } from '@quorate/log'
-import { JuteError } from '@quorate/protocol'
+import { listLogs } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { LogError } from '@quorate/log/log-error'
+import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
 import { isRecoveredBetween, LogSpan, type SpanOptions } from './log-span.ts'
 
 export function surveyLog(disk: Disk, folder: string, options: SpanOptions): LogSpan[] {

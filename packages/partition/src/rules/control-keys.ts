@@ -13,8 +13,8 @@
  *                   ticketFloor               the latest `closingAt` of a session that has no record here
  *                   attemptFloor              the latest attempt of a copy that has no record here
  */
-import type { SessionId, Zxid } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import type { Attempt, SessionKey } from '../model/commands.ts'
 import type {
   AttachmentRecord,

@@ -4,18 +4,15 @@
  * 1. Everything is decided against the state after the proposals in flight.
  * 2. Every command becomes one transaction, which carries its outcome. So a refusal is committed before anybody acts on it.
  */
-import {
-  assertInvariant,
-  ErrorCode,
-  formatSessionId,
-  JuteError,
-  type JuteReader,
-  type JuteWriter,
-  type SessionId,
-} from '@quorate/protocol'
-import type { LaneClaim, LeaderRules, PrepareTxn } from '@quorate/replica'
-import { unlessMalformed } from '@quorate/replica/internal'
-import type { RequestContext } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { LaneClaim, LeaderRules, PrepareTxn } from '@quorate/replica/group/leader-rules'
+import { unlessMalformed } from '@quorate/replica/malformed-record'
+import type { RequestContext } from '@quorate/tree/prepare/request-context'
 import { decodeCall } from '../channel/call-codec.ts'
 import { type CommandName, type Commands, LaneError } from '../model/commands.ts'
 import { rootGroup } from '../model/records.ts'

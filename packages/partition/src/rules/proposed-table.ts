@@ -1,6 +1,7 @@
 /** The control table as it will be after the leader's proposals in flight. It lasts for one term. */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import { type Key, stored } from './control-keys.ts'
 
 export class ProposedTable {

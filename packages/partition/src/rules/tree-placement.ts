@@ -1,6 +1,8 @@
 /** The placement as the root replica's tree holds it. It follows the control table entry by entry, and reloads a replaced tree. */
-import { type Acl, formatSessionId, type SessionId, type Zxid } from '@quorate/protocol'
-import { absent, type Tree } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type {
   Checkpoint,
   Decision,

@@ -1,6 +1,8 @@
 /** What keeps a unit in the root group. Quotas are counted there only, and only it ends sessions and cleans a unit's parent. */
-import { utf8Encode } from '@quorate/protocol'
-import { absent, type OwnerKind, type Tree } from '@quorate/tree'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { OwnerKind } from '@quorate/tree/store/node-owner'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 
 const quotaRoot = '/zookeeper/quota'
 const limitsSuffix = '/zookeeper_limits'

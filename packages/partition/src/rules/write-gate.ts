@@ -5,16 +5,14 @@
  * 2. After a refusal that the gateway retries, every later write with the same lane token is refused too, so none overtakes the retry.
  * 3. Only the root group creates and deletes a unit's top node.
  */
-import {
-  ErrorCode,
-  formatSessionId,
-  type JuteReader,
-  OpCode,
-  type SessionId,
-} from '@quorate/protocol'
-import type { LaneClaim } from '@quorate/replica'
-import { isCreate, RequestCheck, type RequestContext, WriteRequest } from '@quorate/tree'
-import { nextOperation } from '@quorate/tree/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { LaneClaim } from '@quorate/replica/group/leader-rules'
+import { RequestCheck } from '@quorate/tree/prepare/request-check'
+import type { RequestContext } from '@quorate/tree/prepare/request-context'
+import { isCreate, nextOperation, WriteRequest } from '@quorate/tree/prepare/write-request'
 import { LaneError } from '../model/commands.ts'
 import { rootGroup } from '../model/records.ts'
 import { UnitFinder } from '../model/unit-finder.ts'

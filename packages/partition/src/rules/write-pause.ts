@@ -1,5 +1,5 @@
 /** A leader's pause of all changes, for a consistent backup. It is held in memory, so it ends with the term. */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { StatZxid } from '../model/records.ts'
 
 export interface Pause {

@@ -1,5 +1,6 @@
 /** The digest of a unit's paths, data, Stats and ACLs, by which a move compares the copy with the original. */
-import type { SubtreeScan, Tree } from '@quorate/tree'
+import type { SubtreeScan } from '@quorate/tree/partition/subtree-scan'
+import type { Tree } from '@quorate/tree/tree'
 
 const sliceNodesDefault = 4_000
 

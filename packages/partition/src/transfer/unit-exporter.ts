@@ -6,9 +6,12 @@
  * 3. A deleted node's parent is sent again after the deletion. The target may have deleted the node itself, at the end of a session,
  *    and stamped the parent with its own zxid.
  */
-import { JuteWriter, type Platform, purePlatform } from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
-import { absent, type SubtreeScan, type Tree } from '@quorate/tree'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import type { SubtreeScan } from '@quorate/tree/partition/subtree-scan'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 
 export interface ExportLimits {
   /** Only a page with a single node is longer. */

@@ -1,5 +1,6 @@
 /** The size of a unit, from the totals that the tree keeps for every node. */
-import { absent, type Tree } from '@quorate/tree'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { findNode } from '../rules/unit-pins.ts'
 
 export interface UnitSize {

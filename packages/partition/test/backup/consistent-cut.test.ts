@@ -1,24 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Clock } from '@quorate/consensus'
-import {
-  type BackupParts,
-  type BackupQueries,
-  type CallName,
-  openConsistentImage,
-  UnitExporter,
-  type UnitRecord,
-} from '@quorate/partition'
-import {
-  aclList,
-  CreateMode,
-  JuteReader,
-  JuteWriter,
-  purePlatform,
-  readAcl,
-  statPersistedLength,
-} from '@quorate/protocol'
-import { type SnapshotImage, Tree } from '@quorate/tree'
+import type { Clock } from '@quorate/consensus/engine/peer-link'
+import type { BackupParts } from '../../src/backup/backup-calls.ts'
+import { openConsistentImage } from '../../src/backup/consistent-cut.ts'
+import type { BackupQueries, CallName } from '../../src/model/commands.ts'
+import type { UnitRecord } from '../../src/model/records.ts'
+import { UnitExporter } from '../../src/transfer/unit-exporter.ts'
+import { aclList, readAcl } from '@quorate/protocol/client/acl'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { statPersistedLength } from '@quorate/protocol/client/stat'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import { Tree } from '@quorate/tree/tree'
 import { ImageQueries, imageLeaseMs } from '../../src/backup/image-queries.ts'
 import { GroupTree, subtreeAt } from '../transfer/group-tree.ts'
 

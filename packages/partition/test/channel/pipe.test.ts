@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { PeerLink } from '@quorate/consensus'
+import type { PeerLink } from '@quorate/consensus/engine/peer-link'
 import { connectPipe } from '../../src/channel/pipe.ts'
 import { VirtualEnvironment } from '../virtual-environment.ts'
 

@@ -3,15 +3,12 @@
  * never. Channels in the simulator keep their order, so they seldom deliver a command as late as this does.
  */
 import { setImmediate } from 'node:timers/promises'
-import { formatSessionId } from '@quorate/protocol'
-import {
-  type CallOptions,
-  Controller,
-  type Groups,
-  partitionDefaults,
-  type StepObserver,
-  TreePlacement,
-} from '../../src/index.ts'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
+import { Controller } from '../../src/control/controller.ts'
+import type { StepObserver } from '../../src/control/steps.ts'
+import { partitionDefaults } from '../../src/model/settings.ts'
+import type { CallOptions, Groups } from '../../src/ports/groups.ts'
+import { TreePlacement } from '../../src/rules/tree-placement.ts'
 import { isCommand } from '../../src/rules/commands/arguments.ts'
 import { copyOf, incomingCopies } from '../../src/rules/control-keys.ts'
 import { UnitDigest } from '../../src/transfer/unit-digest.ts'

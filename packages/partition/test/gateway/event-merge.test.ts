@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EventType } from '@quorate/protocol'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import { inCommitOrder } from '../../src/gateway/connection/event-merge.ts'
 
 const typeByName = {

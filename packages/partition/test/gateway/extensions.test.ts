@@ -1,21 +1,18 @@
 /** The rules of outcome queries and recursive deletes that need a removed group, an earlier release or a second owner of a session. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setWatchesRequest } from '@quorate/protocol/client/client-records'
+import { Capability, connectResponse } from '@quorate/protocol/client/connect-records'
+import { deleteSubtreeRequest } from '@quorate/protocol/client/large-tree-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
-  Capability,
-  connectResponse,
-  decode,
-  deleteSubtreeRequest,
-  encode,
-  OpCode,
-  type OutcomesRequest,
   outcomesRequest,
+  type OutcomesRequest,
   outcomesResponse,
   OutcomeState,
-  sessionPassword,
-  type SessionId,
-  setWatchesRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/outcome-records'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import type { Outcome } from '../../src/model/commands.ts'
 import { type FakeClient, nothing } from './fake-client.ts'
 import { unknownQuery } from './fake-groups.ts'

@@ -1,22 +1,20 @@
 /** The client's end of a gateway connection. */
 import {
-  type Codec,
-  concatBytes,
-  encode,
-  errorName,
-  int,
-  JuteReader,
-  OpCode,
   pathWatchRequest,
-  readInt32,
+  setDataRequest,
+  watcherEvent,
+} from '@quorate/protocol/client/client-records'
+import {
   replyHeader,
   replyHeaderLength,
   requestHeader,
-  setDataRequest,
-  watcherEvent,
-  Xid,
-} from '@quorate/protocol'
-import type { ClientLink } from '@quorate/replica'
+} from '@quorate/protocol/client/connect-records'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { concatBytes, readInt32 } from '@quorate/protocol/jute/bytes'
+import { type Codec, encode, int } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { ClientLink } from '@quorate/replica/driver-port'
 import { lend } from '../../../simulator/src/network/lend.ts'
 import type { Gateway, GatewayConnection } from '../../src/gateway/gateway.ts'
 

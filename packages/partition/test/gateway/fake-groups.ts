@@ -1,18 +1,11 @@
 /** Groups that answer lanes only as a test tells them to. Barriers and calls succeed unless the test withholds them. */
-import {
-  type Codec,
-  concatBytes,
-  encode,
-  int,
-  type EventType,
-  JuteReader,
-  OpCode,
-  type OpName,
-  opName,
-  replyHeader,
-  watcherEvent,
-  Xid,
-} from '@quorate/protocol'
+import { watcherEvent } from '@quorate/protocol/client/client-records'
+import { replyHeader } from '@quorate/protocol/client/connect-records'
+import { OpCode, opName, type OpName, Xid } from '@quorate/protocol/client/op-code'
+import type { EventType } from '@quorate/protocol/client/watch-event'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
+import { type Codec, encode, int } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { CallName, Calls, Outcome } from '../../src/model/commands.ts'
 import type { GroupId } from '../../src/model/records.ts'
 import type {

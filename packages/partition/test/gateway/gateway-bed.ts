@@ -1,15 +1,14 @@
 /** A gateway between scripted clients and groups. The unit `/t/a` is in group 1, and `/t/b` and `/t/c` are in group 2. */
+import type { Acl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   connectRequest,
   type ConnectRequest,
   connectResponse,
-  decode,
-  encode,
-  type SessionId,
-} from '@quorate/protocol'
-import { replicaDefaults } from '@quorate/replica'
-import { type AccessPolicy, noPolicy } from '@quorate/replica/internal'
+} from '@quorate/protocol/client/connect-records'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { replicaDefaults } from '@quorate/replica/replica-options'
+import { type AccessPolicy, noPolicy } from '@quorate/replica/access/access-policy'
 import type { GatewayOptions, GatewayParts } from '../../src/gateway/gateway-parts.ts'
 import { Gateway } from '../../src/gateway/gateway.ts'
 import type {

@@ -1,14 +1,11 @@
 /** The heartbeats that a client gets while the gateway holds its request. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  Capability,
-  deleteSubtreeRequest,
-  encode,
-  OpCode,
-  pathRecord,
-  Xid,
-} from '@quorate/protocol'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { deleteSubtreeRequest } from '@quorate/protocol/client/large-tree-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import { refused } from '../../src/channel/call-codec.ts'
 import type { FakeClient } from './fake-client.ts'
 import { GatewayBed, timeoutMs } from './gateway-bed.ts'

@@ -1,7 +1,7 @@
 /** The time limit on moving a lane back to this server's replica. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Xid } from '@quorate/protocol'
+import { Xid } from '@quorate/protocol/client/op-code'
 import { GatewayBed, timeoutMs } from './gateway-bed.ts'
 
 /** A client's write has waited for the return of its lane to group 1 until just before the limit. */

@@ -1,19 +1,13 @@
 /** Framing, and what the gateway does at each of its limits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  concatBytes,
-  encode,
-  EventType,
-  int,
-  OpCode,
-  readInt32,
-  replyHeader,
-  requestHeader,
-  setDataRequest,
-  Xid,
-} from '@quorate/protocol'
-import { formatLimits } from '@quorate/replica/internal'
+import { setDataRequest } from '@quorate/protocol/client/client-records'
+import { replyHeader, requestHeader } from '@quorate/protocol/client/connect-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { concatBytes, readInt32 } from '@quorate/protocol/jute/bytes'
+import { encode, int } from '@quorate/protocol/jute/codec'
+import { formatLimits } from '@quorate/replica/admission/limits'
 import * as fc from 'fast-check'
 import { inFlightCountMax } from '../../src/gateway/connection/request-queue.ts'
 import { LaneError } from '../../src/model/commands.ts'

@@ -1,7 +1,11 @@
 /** The order of requests, replies and events across groups. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encode, EventType, OpCode, pathRecord, type SessionId } from '@quorate/protocol'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { LaneError } from '../../src/model/commands.ts'
 import { nothing } from './fake-client.ts'
 import { GatewayBed } from './gateway-bed.ts'

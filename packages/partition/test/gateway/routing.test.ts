@@ -1,29 +1,24 @@
 /** Where requests go, and the requests that the gateway answers itself. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Perms } from '@quorate/protocol/client/acl'
 import {
-  Capability,
-  concatBytes,
-  CreateMode,
   createRequest,
-  encode,
-  ErrorCode,
   getAllChildrenNumberResponse,
   getEphemeralsRequest,
   getEphemeralsResponse,
-  int,
-  type MultiOp,
-  multiRequest,
-  multiResponse,
-  OpCode,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
-  Perms,
-  purePlatform,
-  string,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { type MultiOp, multiRequest, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
+import { encode, int, string } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import * as fc from 'fast-check'
 import { UnitFinder } from '../../src/model/unit-finder.ts'
 import { LaneError } from '../../src/model/commands.ts'

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { Capability, ErrorCode, moveNotice, OpCode, Xid } from '@quorate/protocol'
+import { Capability, moveNotice } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
 import { LaneError } from '../../src/model/commands.ts'
 import { GatewayBed, sessionId, timeoutMs } from './gateway-bed.ts'
 

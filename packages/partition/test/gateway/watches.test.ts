@@ -2,16 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  AddWatchMode,
   addWatchRequest,
-  encode,
-  EventType,
-  OpCode,
   setWatches2Request,
   setWatchesRequest,
-  WatcherType,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { AddWatchMode, EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import { encode } from '@quorate/protocol/jute/codec'
 import { LaneError } from '../../src/model/commands.ts'
 import type { Handover } from '../../src/ports/groups.ts'
 import type { FakeClient } from './fake-client.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Outcome } from '@quorate/partition'
+import type { Outcome } from '../../src/model/commands.ts'
 import { GroupWorld } from './group-world.ts'
 
 test('a query sees the effects of the commands before it', () => {

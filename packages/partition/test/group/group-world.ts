@@ -1,20 +1,16 @@
 /** Standalone replicas of groups, reached through real channels, on a virtual clock. The test plays the gateway and the controller. */
 import assert from 'node:assert/strict'
-import type { DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { MemoryDisk } from '@quorate/log'
-import {
-  type CallName,
-  type Calls,
-  ChannelGroups,
-  connectPipe,
-  GroupEndpoint,
-  type GroupEndpointParts,
-  type GroupRecord,
-  type Outcome,
-  UnitPatterns,
-} from '@quorate/partition'
-import { formatSessionId, purePlatform, type SessionId } from '@quorate/protocol'
-import { replicaDefaults, type ReplicaOptions } from '@quorate/replica'
+import type { DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { ChannelGroups } from '../../src/channel/channel-groups.ts'
+import { connectPipe } from '../../src/channel/pipe.ts'
+import { GroupEndpoint, type GroupEndpointParts } from '../../src/group/group-endpoint.ts'
+import type { CallName, Calls, Outcome } from '../../src/model/commands.ts'
+import type { GroupRecord } from '../../src/model/records.ts'
+import { UnitPatterns } from '../../src/model/unit-patterns.ts'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import { replicaDefaults, type ReplicaOptions } from '@quorate/replica/replica-options'
 import { VirtualEnvironment } from '../virtual-environment.ts'
 import { TestLane } from './test-lane.ts'
 

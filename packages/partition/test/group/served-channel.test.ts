@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { LaneTable } from '../../src/group/lane-table.ts'
 import type { ServedChannel } from '../../src/group/served-channel.ts'
 import { GroupWorld } from './group-world.ts'

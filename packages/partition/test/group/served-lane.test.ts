@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { PeerLink } from '@quorate/consensus'
-import { MemoryDisk } from '@quorate/log'
-import { LaneError } from '@quorate/partition'
+import type { PeerLink } from '@quorate/consensus/engine/peer-link'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { LaneError } from '../../src/model/commands.ts'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
   authPacket,
-  CreateMode,
   createRequest,
-  ErrorCode,
-  formatSessionId,
-  JuteReader,
-  OpCode,
-  openAcl,
   pathRecord,
   pathWatchRequest,
-  readInt32,
-  utf8Encode,
-} from '@quorate/protocol'
-import { absent } from '@quorate/tree'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
 import { GroupWorld } from './group-world.ts'
 import { noRecord, TestLane } from './test-lane.ts'
 

@@ -6,30 +6,27 @@ import type {
   LaneListener,
   LaneLoss,
   LaneSession,
-} from '@quorate/partition'
+} from '../../src/ports/groups.ts'
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
-  AddWatchMode,
   addWatchRequest,
-  type Codec,
-  connectRequest,
-  connectResponse,
   createRequest,
-  decode,
-  encode,
-  EventType,
-  JuteWriter,
-  OpCode,
-  openAcl,
   pathVersionRequest,
   pathWatchRequest,
-  replyHeader,
-  type SessionId,
   setDataRequest,
   watcherEvent,
-  Xid,
-} from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+} from '@quorate/protocol/client/client-records'
+import {
+  connectRequest,
+  connectResponse,
+  replyHeader,
+} from '@quorate/protocol/client/connect-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { AddWatchMode, EventType } from '@quorate/protocol/client/watch-event'
+import { type Codec, decode, encode } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { GroupWorld } from './group-world.ts'
 
 const eventNames = new Map<number, string>([

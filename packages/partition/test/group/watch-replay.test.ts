@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EventType, utf8Encode } from '@quorate/protocol'
-import { WatchTable } from '@quorate/tree'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { WatchTable } from '@quorate/tree/watches/watch-table'
 import { replay, type Watch } from '../../src/group/watch-replay.ts'
 
 test('small replays share one table, and leave no watches in it', (t) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { toleranceOf } from '@quorate/consensus/internal'
+import { toleranceOf } from '@quorate/consensus/quorum/health'
 import {
   dataGroupHealthOf,
   degradedGroups,

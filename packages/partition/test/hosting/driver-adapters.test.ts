@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ServerDriver } from '@quorate/replica'
+import type { ServerDriver } from '@quorate/replica/composition/server-driver'
 import { observingTerms } from '../../src/hosting/driver-adapters.ts'
 
 test('the root replica learns when its disk becomes short of space', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { UnitPatterns } from '../../src/index.ts'
+import { UnitPatterns } from '../../src/model/unit-patterns.ts'
 
 test('a path belongs to the unit whose top node matches a pattern', () => {
   const patterns = new UnitPatterns(['/tenants/*', '/apps/*/shard-*', '/billing'])

@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import {
-  decode,
-  encode,
-  makeZxid,
-  OpCode,
-  purePlatform,
-  readAcl,
-  type SessionId,
-  txn,
-} from '@quorate/protocol'
-import { absent, Tree } from '@quorate/tree'
-import { type GroupId, isServed, TreePlacement } from '../../src/index.ts'
+import { readAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
+import { Tree } from '@quorate/tree/tree'
+import { type GroupId, isServed } from '../../src/model/records.ts'
+import { TreePlacement } from '../../src/rules/tree-placement.ts'
 import { GroupOutline } from '../../src/recovery/group-outline.ts'
 import { planRepairs, type SurvivingGroup } from '../../src/recovery/repair-plan.ts'
 import { copyOf, sessionKey, stored } from '../../src/rules/control-keys.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateMode, ErrorCode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { copyOf } from '../../src/rules/control-keys.ts'
 import { subtreeAt } from '../transfer/group-tree.ts'
 import { MovingUnit, unit } from './moving-unit.ts'

@@ -1,5 +1,6 @@
 /** A root group with two data groups, and the steps of a move as single calls. */
-import type { Attempt, GroupId } from '../../src/index.ts'
+import type { Attempt } from '../../src/model/commands.ts'
+import type { GroupId } from '../../src/model/records.ts'
 import { stored, unitKey } from '../../src/rules/control-keys.ts'
 import { UnitExporter } from '../../src/transfer/unit-exporter.ts'
 import { patterns, RuledGroup } from './ruled-group.ts'

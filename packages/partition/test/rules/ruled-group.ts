@@ -1,16 +1,14 @@
 /** A group's leader with real rules and a real tree. The test decides when proposals are applied. */
 import assert from 'node:assert/strict'
-import {
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  purePlatform,
-  type SessionId,
-  sessionIdLow,
-  writeMultiHeader,
-} from '@quorate/protocol'
-import type { GroupLeader, LaneClaim, PrepareTxn } from '@quorate/replica'
-import { type CommandName, type Commands, type Outcome, UnitPatterns } from '../../src/index.ts'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { type SessionId, sessionIdLow } from '@quorate/protocol/txn/zxid'
+import type { GroupLeader, LaneClaim, PrepareTxn } from '@quorate/replica/group/leader-rules'
+import type { CommandName, Commands, Outcome } from '../../src/model/commands.ts'
+import { UnitPatterns } from '../../src/model/unit-patterns.ts'
 import { GroupRules } from '../../src/rules/group-rules.ts'
 import { GroupTree, type Operation, requestOf } from '../transfer/group-tree.ts'
 

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateMode, ErrorCode, utf8Encode } from '@quorate/protocol'
-import { LaneError } from '../../src/index.ts'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { LaneError } from '../../src/model/commands.ts'
 import { MovingUnit, unit } from './moving-unit.ts'
 
 const set = { kind: 'setData', path: unit } as const

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  CreateMode,
-  ErrorCode,
-  OpCode,
-  purePlatform,
-  type SessionId,
-  utf8Decode,
-} from '@quorate/protocol'
-import { absent, Tree } from '@quorate/tree'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
+import { Tree } from '@quorate/tree/tree'
 import { findNode } from '../../src/rules/unit-pins.ts'
 import { GroupTree, requestOf } from './group-tree.ts'
 

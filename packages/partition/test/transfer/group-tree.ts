@@ -1,31 +1,26 @@
 /** A group's tree with its leader's preparer, in memory or in a store behind a cache of a few nodes. Digest mismatches fail the test. */
 import assert from 'node:assert/strict'
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
-  type Codec,
   createRequest,
-  encode,
-  juteMaxBufferDefault,
-  JuteReader,
-  JuteWriter,
-  openAcl,
-  OpCode,
   pathVersionRequest,
-  purePlatform,
   setAclRequest,
   setDataRequest,
-  utf8Encode,
-} from '@quorate/protocol'
-import {
-  absent,
-  type KeyValueStore,
-  MemoryStoreDirectory,
-  type PartitionChange,
-  type Preparer,
-  type RequestContext,
-  superIdentity,
-  Tree,
-} from '@quorate/tree'
+} from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type Codec, encode } from '@quorate/protocol/jute/codec'
+import { juteMaxBufferDefault, JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { superIdentity } from '@quorate/tree/acl/identity'
+import type { PartitionChange } from '@quorate/tree/partition/partition-change'
+import type { Preparer } from '@quorate/tree/prepare/preparer'
+import type { RequestContext } from '@quorate/tree/prepare/request-context'
+import { absent } from '@quorate/tree/store/node-store'
+import type { KeyValueStore } from '@quorate/tree/stored/ports/key-value-store'
+import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
+import { Tree } from '@quorate/tree/tree'
 import { findNode } from '../../src/rules/unit-pins.ts'
 
 export interface Operation {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { decode, encode, outcomesRequest, type SessionId } from '../../src/index.ts'
+import { outcomesRequest } from '../../src/client/outcome-records.ts'
+import { decode, encode } from '../../src/jute/codec.ts'
+import type { SessionId } from '../../src/txn/zxid.ts'
 
 test('an outcome query keeps its session and its proofs, each of which is optional', () => {
   const bytes = fc.option(fc.uint8Array({ maxLength: 20 }))

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isValidPath, lastSlash, pathProblem, utf8Encode } from '@quorate/protocol'
+import { isValidPath, lastSlash, pathProblem } from '../../src/client/path.ts'
+import { utf8Encode } from '../../src/platform/utf8.ts'
 import * as fc from 'fast-check'
 
 const forbiddenRanges = [

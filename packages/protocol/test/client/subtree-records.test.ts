@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decode, encode, forgetReply } from '@quorate/protocol'
+import { forgetReply } from '../../src/client/subtree-records.ts'
+import { decode, encode } from '../../src/jute/codec.ts'
 
 const plain = { code: 'ok', message: '', expiresAtMs: 9, snapshotCount: 3 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ByteArena } from '@quorate/protocol'
+import { ByteArena } from '../../src/jute/byte-arena.ts'
 
 test('copies keep their bytes, whatever is copied later and whatever becomes of the source', () => {
   const arena = new ByteArena(1_024)

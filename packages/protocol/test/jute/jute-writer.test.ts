@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteReader, JuteWriter } from '@quorate/protocol'
+import { JuteReader } from '../../src/jute/jute-reader.ts'
+import { JuteWriter } from '../../src/jute/jute-writer.ts'
 
 test('what is written when the buffer is exactly full lands in the larger one', () => {
   const writes: readonly ((writer: JuteWriter) => void)[] = [

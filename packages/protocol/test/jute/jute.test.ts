@@ -1,13 +1,10 @@
 /** The primitives: what is written is read again, and no bytes make a reader go past its end or throw anything but a JuteError. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  JuteError,
-  type JuteErrorCode,
-  JuteReader,
-  JuteWriter,
-  type SessionId,
-} from '@quorate/protocol'
+import { JuteError, type JuteErrorCode } from '../../src/jute/jute-error.ts'
+import { JuteReader } from '../../src/jute/jute-reader.ts'
+import { JuteWriter } from '../../src/jute/jute-writer.ts'
+import type { SessionId } from '../../src/txn/zxid.ts'
 import * as fc from 'fast-check'
 import { fromHex, toHex } from '../hex.ts'
 

@@ -1,12 +1,12 @@
 /** Messages of the election port come out whole, however the stream is cut. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { JuteWriter } from '../../src/jute/jute-writer.ts'
 import {
   electionFrameLengthMax,
   ElectionFrameSplitter,
-  JuteWriter,
   writeElectionFrame,
-} from '@quorate/protocol'
+} from '../../src/peer/election-frame-splitter.ts'
 import * as fc from 'fast-check'
 import { fromHex } from '../hex.ts'
 

@@ -4,11 +4,10 @@ import { test } from 'node:test'
 import {
   type ElectionHello,
   ElectionHelloReader,
-  type ElectionRefusalCode,
   encodeElectionHello,
-  isElectionRefusal,
-  utf8Encode,
-} from '@quorate/protocol'
+} from '../../src/peer/election-hello.ts'
+import { type ElectionRefusalCode, isElectionRefusal } from '../../src/peer/election-refusal.ts'
+import { utf8Encode } from '../../src/platform/utf8.ts'
 import * as fc from 'fast-check'
 import { fromHex, toHex } from '../hex.ts'
 

@@ -1,8 +1,8 @@
 /** The data of quorum packets: short and extended forms, and what is refused. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { JuteWriter } from '../../src/jute/jute-writer.ts'
 import {
-  beginQuorumPacket,
   decodeAckEpoch,
   decodeDesignatedLeader,
   decodeLeaderInfo,
@@ -10,17 +10,15 @@ import {
   decodeRequestData,
   encodeLeaderInfo,
   encodeLearnerInfo,
-  endQuorumPacket,
-  JuteWriter,
   type LearnerInfo,
   learnerProtocolVersion,
-  PacketType,
   PeerCapability,
   readTouches,
-  type SessionId,
   writeRequestPacket,
   writeTouch,
-} from '@quorate/protocol'
+} from '../../src/peer/learner-records.ts'
+import { beginQuorumPacket, endQuorumPacket, PacketType } from '../../src/peer/quorum-packet.ts'
+import type { SessionId } from '../../src/txn/zxid.ts'
 import * as fc from 'fast-check'
 import { fromHex, toHex } from '../hex.ts'
 

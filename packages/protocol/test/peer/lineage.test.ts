@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  decodeLeaderInfo,
-  decodeNotification,
-  encodeLeaderInfo,
-  encodeNotification,
-} from '@quorate/protocol'
-import { readLineage, runCountMax } from '@quorate/protocol/internal'
+import { decodeLeaderInfo, encodeLeaderInfo } from '../../src/peer/learner-records.ts'
+import { decodeNotification, encodeNotification } from '../../src/peer/notification.ts'
+import { readLineage, runCountMax } from '../../src/peer/lineage.ts'
 import * as fc from 'fast-check'
 
 const zxid = fc.maxSafeNat()

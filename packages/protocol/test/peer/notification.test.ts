@@ -1,16 +1,15 @@
 /** Notifications of every version, and invalid ones that are refused without an exception. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type ElectionRefusalCode, isElectionRefusal } from '../../src/peer/election-refusal.ts'
 import {
   decodeNotification,
-  type ElectionRefusalCode,
   encodeNotification,
-  isElectionRefusal,
-  makeZxid,
   type Notification,
   noVote,
   PeerState,
-} from '@quorate/protocol'
+} from '../../src/peer/notification.ts'
+import { makeZxid } from '../../src/txn/zxid.ts'
 import * as fc from 'fast-check'
 import { fromHex, toHex } from '../hex.ts'
 

@@ -5,7 +5,7 @@ import {
   decodeQuorumAuthHeader,
   encodeQuorumAuthPacket,
   quorumAuthTokenLengthMax,
-} from '@quorate/protocol'
+} from '../../src/peer/quorum-auth-packet.ts'
 import * as fc from 'fast-check'
 
 /** Apache's constant, as Java evaluates it. */

@@ -1,19 +1,20 @@
 /** However a stream of packets is cut, the same packets come out, and never a byte of what follows them is held back. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { encode } from '../../src/jute/codec.ts'
+import { JuteError, type JuteErrorCode } from '../../src/jute/jute-error.ts'
+import { JuteWriter } from '../../src/jute/jute-writer.ts'
 import {
-  encode,
-  JuteError,
-  type JuteErrorCode,
-  JuteWriter,
-  makeZxid,
-  PacketType,
-  type QuorumPacket,
-  quorumPacket,
   QuorumPacketSplitter,
   type TakeQuorumPacket,
+} from '../../src/peer/quorum-packet-splitter.ts'
+import {
+  PacketType,
+  quorumPacket,
+  type QuorumPacket,
   writeQuorumPacket,
-} from '@quorate/protocol'
+} from '../../src/peer/quorum-packet.ts'
+import { makeZxid } from '../../src/txn/zxid.ts'
 import * as fc from 'fast-check'
 import { data, int, long, object, text } from '../arbitraries.ts'
 import { fromHex } from '../hex.ts'

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import zlib from 'node:zlib'
-import { adler32, base64Encode, crc32, crc32OfWords, digestId, sha1 } from '@quorate/protocol'
+import { digestId } from '../../src/client/digest-auth.ts'
+import { base64Encode } from '../../src/platform/base64.ts'
+import { adler32, crc32, crc32OfWords, sha1 } from '../../src/platform/checksums.ts'
 import * as fc from 'fast-check'
 
 /** Lengths around the block sizes of the three algorithms are drawn more often than others. */

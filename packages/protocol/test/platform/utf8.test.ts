@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { utf8Decode, utf8Encode, utf8Length, utf8Write } from '@quorate/protocol'
+import { utf8Decode, utf8Encode, utf8Length, utf8Write } from '../../src/platform/utf8.ts'
 import * as fc from 'fast-check'
 
 /** Any UTF-16, lone surrogates included. */

@@ -1,18 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  aclList,
-  countPageEntries,
-  decode,
-  encode,
-  isWellFormedTxn,
-  JuteError,
-  JuteWriter,
-  OpCode,
-  partitionTxn,
-  txn,
-  type Txn,
-} from '@quorate/protocol'
+import { aclList } from '../../src/client/acl.ts'
+import { OpCode } from '../../src/client/op-code.ts'
+import { decode, encode } from '../../src/jute/codec.ts'
+import { JuteError } from '../../src/jute/jute-error.ts'
+import { JuteWriter } from '../../src/jute/jute-writer.ts'
+import { countPageEntries, partitionTxn } from '../../src/txn/partition-txn.ts'
+import { txn, type Txn } from '../../src/txn/txn-records.ts'
+import { isWellFormedTxn } from '../../src/txn/txn-structure.ts'
 import * as fc from 'fast-check'
 import { acls, data, int, long, object, session, text } from '../arbitraries.ts'
 

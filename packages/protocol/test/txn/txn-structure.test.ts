@@ -1,17 +1,12 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import {
-  decode,
-  encode,
-  isWellFormedTxn,
-  JuteError,
-  OpCode,
-  type SessionId,
-  txn,
-  type TxnBody,
-  txnHeaderLength,
-} from '@quorate/protocol'
+import { OpCode } from '../../src/client/op-code.ts'
+import { decode, encode } from '../../src/jute/codec.ts'
+import { JuteError } from '../../src/jute/jute-error.ts'
+import { txn, type TxnBody, txnHeaderLength } from '../../src/txn/txn-records.ts'
+import { isWellFormedTxn } from '../../src/txn/txn-structure.ts'
+import type { SessionId } from '../../src/txn/zxid.ts'
 import * as fc from 'fast-check'
 import { anyTxn } from '../arbitraries.ts'
 

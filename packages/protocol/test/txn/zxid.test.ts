@@ -14,7 +14,7 @@ import {
   sessionIdOf,
   sessionPassword,
   writeSessionId,
-} from '@quorate/protocol'
+} from '../../src/txn/zxid.ts'
 import * as fc from 'fast-check'
 import { toHex } from '../hex.ts'
 

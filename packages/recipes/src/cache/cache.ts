@@ -20,7 +20,7 @@ import {
   ZooKeeperError,
   type Zxid,
 } from '@quorate/client/core'
-import { callerOf } from '@quorate/client/internal-core'
+import { callerOf } from '@quorate/client/calls/caller'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'

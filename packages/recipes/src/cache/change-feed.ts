@@ -4,7 +4,7 @@
  * The queue is bounded by the number of nodes: the changes of one node are merged into one, from the state that the reader last saw to the
  * current state. A merged change takes the position of its latest part, so changes are read in order, with some omitted.
  */
-import { WaitingReaders } from '@quorate/client/internal-core'
+import { WaitingReaders } from '@quorate/client/watches/waiting-readers'
 import type { CacheChange, CacheChanges, CachedNode } from './cache-change.ts'
 
 interface Waiting<V> {

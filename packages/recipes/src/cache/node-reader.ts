@@ -7,7 +7,7 @@
  * 3. Wanted nodes are kept in the order of their events, so every change older than the first one's event has been read.
  */
 import { type ReadResult, type Stat, ZooKeeperError, type Zxid } from '@quorate/client/core'
-import { isBatchTooLarge } from '@quorate/client/internal-core'
+import { isBatchTooLarge } from '@quorate/client/nodes/multi-read'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import { codeOf, hasEnded, isTransient, pause } from '../foundation/outcome.ts'

@@ -17,7 +17,7 @@ import {
   valueCodecOf,
   ZooKeeperError,
 } from '@quorate/client/core'
-import { ifReadable } from '@quorate/client/internal-core'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { decodeValue, encodeValue } from '../foundation/coded-value.ts'

@@ -6,7 +6,7 @@
  * outcomes could tell who wrote it.
  */
 import { type Stat, ZooKeeperError } from '@quorate/client/core'
-import { wakeAfterConflict } from '@quorate/client/internal-core'
+import { wakeAfterConflict } from '@quorate/client/calls/call-budget'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import type { Limit } from '../foundation/limit.ts'
 import { codeOf, isTransient, mayHaveBeenApplied } from '../foundation/outcome.ts'

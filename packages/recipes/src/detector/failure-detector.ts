@@ -9,7 +9,7 @@
  * 4. A leader change pauses all members' heartbeats without disconnecting this process, so the silence before it does not count.
  */
 import { type Alarm, type CallOptions, childPath, type Clock } from '@quorate/client/core'
-import { lenientText } from '@quorate/client/internal-core'
+import { lenientText } from '@quorate/client/codecs/value-codec'
 import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { nameOf } from '../foundation/container.ts'

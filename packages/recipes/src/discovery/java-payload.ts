@@ -10,7 +10,7 @@
  *     anything else                             ["java.util.ArrayList", value]
  */
 import type { Schema } from '@quorate/client/core'
-import { isJsonObject } from '@quorate/client/internal-core'
+import { isJsonObject } from '@quorate/protocol/platform/json'
 
 const classKey = '@class'
 const plainClasses: ReadonlySet<string> = new Set(

@@ -8,7 +8,7 @@
  * 3. The lowest key is forgotten first. A single key from the far future therefore blocks no other.
  */
 import { ZooKeeperError } from '@quorate/client/core'
-import { isJsonObject, parseJson } from '@quorate/client/internal-core'
+import { isJsonObject, parseJson } from '@quorate/protocol/platform/json'
 
 const outcomes = ['unfinished', 'succeeded', 'failed', 'skipped'] as const
 

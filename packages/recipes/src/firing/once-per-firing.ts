@@ -13,7 +13,7 @@ import {
   type ZooKeeper,
   ZooKeeperError,
 } from '@quorate/client/core'
-import { ofType, OptionTable } from '@quorate/client/internal-core'
+import { ofType, OptionTable } from '@quorate/client/arguments/option-check'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'

@@ -3,7 +3,7 @@
  * readable by other recipes, including those of Curator and kazoo.
  */
 import type { ZooKeeper } from '@quorate/client/core'
-import { callerOf } from '@quorate/client/internal-core'
+import { callerOf } from '@quorate/client/calls/caller'
 
 /** A `ZooKeeper` client with any codec. */
 export type AnyZooKeeper = Pick<ZooKeeper, 'chroot'>

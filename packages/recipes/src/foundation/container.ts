@@ -3,12 +3,12 @@
  * can therefore disappear at any time, and a create below one must be retried.
  */
 import { childPath, ZooKeeperError } from '@quorate/client/core'
-import { parentOf } from '@quorate/client/internal-core'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
 import { codeOf, isInNextSession, mayHaveBeenApplied, pauseBeforeRetry } from './outcome.ts'
 
-export { nameOf, parentOf } from '@quorate/client/internal-core'
+export { nameOf, parentOf } from '@quorate/protocol/client/path-relations'
 
 /**
  * Creates the node and whatever is missing above it. Nodes that exist stay as they are.

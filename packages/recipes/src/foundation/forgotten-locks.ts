@@ -5,7 +5,8 @@
  * own acquisitions that it leaves no place for: those that do not wait, and those that have waited as long. A lock that a recipe releases at
  * the end of a job is never forgotten.
  */
-import { callerOf, LockTimes } from '@quorate/client/internal-core'
+import { callerOf } from '@quorate/client/calls/caller'
+import * as LockTimes from '@quorate/client/session/lock-times'
 import { onAbort } from './abort-source.ts'
 import type { BytesClient } from './bytes-client.ts'
 import { parentOf } from './container.ts'

@@ -12,7 +12,8 @@ import {
   type World,
   ZooKeeperError,
 } from '@quorate/client/core'
-import { callRules, OptionTable } from '@quorate/client/internal-core'
+import { callRules } from '@quorate/client/arguments/call-options'
+import { OptionTable } from '@quorate/client/arguments/option-check'
 import { type AbortSource, abortSource, onAbort, type Signal } from './abort-source.ts'
 import { optionsClock } from './options-clock.ts'
 import { codeOf, mayHaveBeenApplied } from './outcome.ts'

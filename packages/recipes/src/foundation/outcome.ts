@@ -6,18 +6,16 @@ import {
   ZooKeeperError,
   type ZooKeeperErrorCode,
 } from '@quorate/client/core'
-import { callerOf, hasEnded, mayPass, type Pin } from '@quorate/client/internal-core'
+import { callerOf } from '@quorate/client/calls/caller'
+import { mayPass } from '@quorate/client/passing-errors'
+import type { Pin } from '@quorate/client/session/session-remains'
+import { hasEnded } from '@quorate/client/session/session-state'
 import type { BytesClient } from './bytes-client.ts'
 import { RecipeError } from './recipe-error.ts'
 
-export {
-  hasEnded,
-  isTransient,
-  mayPass,
-  refusalOf,
-  Setbacks,
-  unless,
-} from '@quorate/client/internal-core'
+export { isTransient, mayPass, refusalOf, Setbacks } from '@quorate/client/passing-errors'
+export { hasEnded } from '@quorate/client/session/session-state'
+export { unless } from '@quorate/client/zookeeper-error'
 
 export function codeOf(error: unknown): ZooKeeperErrorCode | undefined {
   return error instanceof ZooKeeperError ? error.code : undefined

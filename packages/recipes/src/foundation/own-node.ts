@@ -8,7 +8,9 @@
  *    client does not close a session that it has given up before all such nodes of that session have been removed.
  */
 import type { SessionId, SessionLease, Zxid } from '@quorate/client/core'
-import { callerOf, LockTimes, type Pin } from '@quorate/client/internal-core'
+import { callerOf } from '@quorate/client/calls/caller'
+import * as LockTimes from '@quorate/client/session/lock-times'
+import type { Pin } from '@quorate/client/session/session-remains'
 import type { BytesClient } from './bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from './abort-source.ts'
 import { onDeleted } from './deletion-watches.ts'

@@ -7,7 +7,7 @@
  * 3. A check should set no watch, because a server at its limit refuses even one that exists.
  */
 import type { Alarm } from '@quorate/client/core'
-import { LockTimes } from '@quorate/client/internal-core'
+import * as LockTimes from '@quorate/client/session/lock-times'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
 import type { OneTimeEvent } from './one-time-event.ts'

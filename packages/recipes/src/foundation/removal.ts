@@ -8,7 +8,8 @@
  * gives its session up, because nothing else frees that place.
  */
 import { type CallOptions, childPath, type Stat } from '@quorate/client/core'
-import { callerOf, LockTimes } from '@quorate/client/internal-core'
+import { callerOf } from '@quorate/client/calls/caller'
+import * as LockTimes from '@quorate/client/session/lock-times'
 import { type AbortSource, abortSource } from './abort-source.ts'
 import type { BytesClient } from './bytes-client.ts'
 import {

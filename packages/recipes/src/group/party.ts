@@ -5,7 +5,7 @@
  * - ShallowParty: `<uuid>-<identifier>`; a single call lists all.
  */
 import type { CallOptions } from '@quorate/client/core'
-import { lenientText } from '@quorate/client/internal-core'
+import { lenientText } from '@quorate/client/codecs/value-codec'
 import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { childNamed, nameOf } from '../foundation/container.ts'

@@ -10,7 +10,8 @@ import {
   type ZooKeeper,
   type Zxid,
 } from '@quorate/client/core'
-import { callRules, OptionTable } from '@quorate/client/internal-core'
+import { callRules } from '@quorate/client/arguments/call-options'
+import { OptionTable } from '@quorate/client/arguments/option-check'
 import { abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'

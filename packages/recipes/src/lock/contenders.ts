@@ -10,7 +10,8 @@
  * Local reads suffice, because a listing made after the waiter's own create shows every earlier node.
  */
 import { childPath, type Zxid } from '@quorate/client/core'
-import { assertInvariant, codeProbe, isSimulated } from '@quorate/client/internal-core'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import {
   inheritedCzxid,

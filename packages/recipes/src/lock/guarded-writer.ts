@@ -19,7 +19,7 @@ import {
   type ZooKeeper,
   ZooKeeperError,
 } from '@quorate/client/core'
-import { codeProbe } from '@quorate/client/internal-core'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { checkWatched } from '../foundation/deletion-watches.ts'
 import { refusalOf } from '../foundation/outcome.ts'

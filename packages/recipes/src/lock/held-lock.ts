@@ -1,6 +1,7 @@
 /** A lock, lease or leadership, from when it is granted until it is released or lost. */
 import type { CallOptions, ClientCodec, ZooKeeper, Zxid } from '@quorate/client/core'
-import { assertInvariant, isSimulated } from '@quorate/client/internal-core'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Signal } from '../foundation/abort-source.ts'
 import { expectRelease, willBeReleased } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'

@@ -1,6 +1,6 @@
 /** What all locks have in common. */
 import type { CallOptions, ClientCodec } from '@quorate/client/core'
-import { ofType, oneOf, OptionTable, type Rules } from '@quorate/client/internal-core'
+import { ofType, oneOf, OptionTable, type Rules } from '@quorate/client/arguments/option-check'
 import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import type { LossPolicy } from '../foundation/own-node.ts'

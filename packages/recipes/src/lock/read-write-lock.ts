@@ -6,7 +6,7 @@
  * WriteLock, `__rlock__` and `__lock__`.
  */
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
-import { codeProbe } from '@quorate/client/internal-core'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { parentOf } from '../foundation/container.ts'
 import { inheritanceMark } from '../foundation/creation-order.ts'

@@ -18,7 +18,8 @@ import {
   valueCodecOf,
   type ValueOf,
 } from '@quorate/client/core'
-import { callerOf, type Pin } from '@quorate/client/internal-core'
+import { callerOf } from '@quorate/client/calls/caller'
+import type { Pin } from '@quorate/client/session/session-remains'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'

@@ -16,7 +16,8 @@ import {
   valueCodecOf,
   type ValueOf,
 } from '@quorate/client/core'
-import { callRules, checkedOnUse, OptionTable } from '@quorate/client/internal-core'
+import { callRules } from '@quorate/client/arguments/call-options'
+import { checkedOnUse, OptionTable } from '@quorate/client/arguments/option-check'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'
 import { ensurePersistent, nameOf } from '../foundation/container.ts'

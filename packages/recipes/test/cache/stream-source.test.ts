@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { nodeWorld } from '@quorate/client'
 import { creatorAcl, openAcl, ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { askToForget } from '@quorate/client/internal'
+import { askToForget } from '@quorate/client/changes/undo-calls'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import {

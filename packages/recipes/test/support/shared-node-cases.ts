@@ -1,7 +1,7 @@
 /** Every recipe on a node with an owner, two writers without ADMIN and a reader, which an outsider must not read. */
 import assert from 'node:assert/strict'
 import { type Acl, creatorAcl, openAcl, Perms, readAcl, type ZooKeeper } from '@quorate/client/core'
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import { until } from '../../../../harness/wait.ts'
 import * as r from '../../src/index.ts'
 

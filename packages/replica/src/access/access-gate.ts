@@ -8,21 +8,19 @@
  * 4. An event without a grant is held. Once the client may see it, it gets the event or is disconnected before any further reply.
  * 5. Held events, and watches that were restored without a grant, are bounded for all connections together.
  */
-import type { LogCode } from '@quorate/consensus'
-import {
-  assertInvariant,
-  CreateMode,
-  ErrorCode,
-  EventType,
-  formatSessionId,
-  OpCode,
-  readInt32,
-  slash,
-  utf8Encode,
-} from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
-import { isCreate } from '@quorate/tree'
-import { ancestorRequestOf, mayNameAncestor } from '@quorate/tree/internal'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { slash } from '@quorate/protocol/client/path'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
+import { isCreate } from '@quorate/tree/prepare/write-request'
+import { ancestorRequestOf, mayNameAncestor } from '@quorate/tree/acl/ancestor-acl'
 import type { AdmittedClient } from '../admission/admitted-client.ts'
 import type { WindowClock } from '../admission/write-window.ts'
 import type { ReplicaReport } from '../driver-port.ts'

@@ -1,15 +1,17 @@
 /** One version of the access rules, indexed for logins and requests. It never changes. */
-import { type Acl, secretTextsEqual, slash, spanEquals, utf8Encode } from '@quorate/protocol'
-import { type Identity, isSuper } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { slash } from '@quorate/protocol/client/path'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { type Identity, identityName, isSuper, userScheme } from '@quorate/tree/acl/identity'
+import { withoutDuplicates } from '@quorate/tree/acl/acl-check'
 import {
-  identityName,
   type IpNetwork,
   networkContains,
   parseIpNetwork,
   parsePeerAddress,
-  userScheme,
-  withoutDuplicates,
-} from '@quorate/tree/internal'
+} from '@quorate/tree/acl/ip-match'
 import { subjectLengthMax } from '../admission/limits.ts'
 import {
   type AccessMode,

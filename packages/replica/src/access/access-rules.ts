@@ -2,9 +2,12 @@
  * The users, grants and revocations that an administrator has set, as they are stored in one znode: {@link AccessRules} as JSON, with
  * `"version": 1`. A later release that restricts access to present nodes must raise the version, because unknown fields are ignored.
  */
-import { type Acl, pathProblem, utf8Length, type Zxid } from '@quorate/protocol'
-import { CodedError } from '@quorate/protocol/internal'
-import { parseIpNetwork } from '@quorate/tree/internal'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { pathProblem } from '@quorate/protocol/client/path'
+import { utf8Length } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
+import { parseIpNetwork } from '@quorate/tree/acl/ip-match'
 import { fieldsOf, shown, subjectLengthMax } from '../admission/limits.ts'
 
 /** Only a superuser may write this node, and only a server's own agent may read its value. */

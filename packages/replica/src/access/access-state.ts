@@ -1,5 +1,5 @@
 /** What a replica knows about access. It outlives the replica's trees, so a gateway keeps the rules while its root tree is replaced. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { AuditSink } from '../audit/audit-event.ts'
 import { type AccessPolicy, noPolicy } from './access-policy.ts'
 import type { ForgottenList } from './forgotten-paths.ts'

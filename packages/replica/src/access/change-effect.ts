@@ -2,9 +2,9 @@
  * Calculates what a change of the access rules would take from one session. It asks the same `Principal` and `endedLogins` as the checks
  * of requests and connections, so a prediction and its outcome cannot drift apart.
  */
-import { utf8Decode, utf8Encode } from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
-import type { Identity } from '@quorate/tree'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import type { Identity } from '@quorate/tree/acl/identity'
 import { type AccessPolicy, Principal } from './access-policy.ts'
 import { type AccessRules, formatAccess, type Grant, noRules, parseAccess } from './access-rules.ts'
 import { Right } from './grant-tree.ts'

@@ -4,8 +4,10 @@
  * 1. An entry is removed only for one that hides at least as much, because a replay can bring expired changes back into a journal.
  * 2. A list that cannot be read hides all earlier values.
  */
-import { type ForgetReply, utf8Length, type Zxid } from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
+import type { ForgetReply } from '@quorate/protocol/client/subtree-records'
+import { utf8Length } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
 import type { AdmittedConnection } from '../admission/client-description.ts'
 import { fieldsOf } from '../admission/limits.ts'
 import type { HistoryCut } from './access-rules.ts'

@@ -2,8 +2,8 @@
  * Since when a reader has been able to read a path without interruption (ADR 76). A start is a zxid of the root group, or 0 for
  * "always". While grants are not enforced, everyone can read everything.
  */
-import type { Zxid } from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
 import {
   accessCountsMax,
   type AccessRules,

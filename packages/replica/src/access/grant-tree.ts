@@ -1,5 +1,7 @@
 /** The grants by path, so that a lookup costs one step per level of the path, whatever their number. */
-import { slash, spanEquals, utf8Encode } from '@quorate/protocol'
+import { slash } from '@quorate/protocol/client/path'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Grant } from './access-rules.ts'
 
 /** What grants allow on one node, as bits. */

@@ -2,8 +2,9 @@
  * Remembers who a live session was when it left this server. Identities belong to connections, so nothing else names a session that is
  * between two of them.
  */
-import type { SessionId } from '@quorate/protocol'
-import type { Identity, Tree } from '@quorate/tree'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
+import type { Tree } from '@quorate/tree/tree'
 
 export interface SessionLogin {
   readonly sessionId: SessionId

@@ -5,9 +5,12 @@
  * 2. The session that has lasted longest without a failure goes first. Every server knows a session's age, so a client keeps its place
  *    when it reconnects, and precedes workers that keep failing. Age gives no additional guesses.
  */
-import { assertInvariant, OpCode, type SessionId, txnSession, txnType } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
-import type { Tree } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
+import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
 import type { LoginAttempt, LoginThrottle } from './login-throttle.ts'

@@ -7,7 +7,7 @@
  * 3. Repeating a password that is known to be wrong is not a guess. It neither waits nor delays others.
  * 4. No login is refused. Callers queue at most one for each connection.
  */
-import { parsePeerAddress } from '@quorate/tree/internal'
+import { parsePeerAddress } from '@quorate/tree/acl/ip-match'
 
 export const loginBurst = 10
 export const loginIntervalMs = 200

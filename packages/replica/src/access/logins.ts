@@ -5,9 +5,12 @@
  * 1. The policy changes between two transactions, so an event is judged by the rules that precede its change.
  * 2. A check costs the one hash that the client's scheme needs anyway.
  */
-import { assertInvariant, ErrorCode, formatSessionId, secretTextsEqual } from '@quorate/protocol'
-import { type Identity, superIdentity, type Tree } from '@quorate/tree'
-import { identityName, userScheme } from '@quorate/tree/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
+import { type Identity, identityName, superIdentity, userScheme } from '@quorate/tree/acl/identity'
+import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { AuthorityHost } from '../roles/authority.ts'

@@ -1,7 +1,7 @@
 /** What limits one reader's view of the past of a path in one group, besides ACLs. A gateway sends it to the group as JSON. */
-import type { Zxid } from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
-import type { Identity } from '@quorate/tree'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { EntryMoment } from '../change-journal/chunk.ts'
 import type { AccessPolicy } from './access-policy.ts'
 import type { Period } from './access-rules.ts'

@@ -1,6 +1,8 @@
 /** Counts, in bounded memory, what grants have refused on one server, or would have refused in the mode `report`. */
-import { assertInvariant, slash, utf8Decode } from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+import { slash } from '@quorate/protocol/client/path'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { Frame } from '../front/request-view.ts'
 import { type AccessPolicy, checkedSchemes, type Principal, subjectOf } from './access-policy.ts'
 import { isGrantable } from './access-rules.ts'

@@ -1,6 +1,8 @@
 /** Reads the access rules and the forgotten paths from a tree, and recognises the node of the rules, whose value no client may read. */
-import { spanEquals, utf8Decode, utf8Encode } from '@quorate/protocol'
-import { absent, type Tree } from '@quorate/tree'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { AccessPolicy, noPolicy } from './access-policy.ts'
 import { AccessError, accessPath, parseAccess, unreadableRules } from './access-rules.ts'
 import { type ForgottenList, forgottenPath, parseForgotten } from './forgotten-paths.ts'

@@ -5,9 +5,13 @@
  * Compatibility: Apache ZooKeeper lists every child, but has no such nodes, so programs that walk the tree would stop at their NoAuth.
  * Answering with an empty value instead would let a copy that is written back erase the node.
  */
-import { type JuteWriter, lastSlash, spanEquals, utf8Encode } from '@quorate/protocol'
-import type { Identity, Tree } from '@quorate/tree'
-import { controlPath, hasVerifiedLogin } from '@quorate/tree/internal'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { hasVerifiedLogin, type Identity } from '@quorate/tree/acl/identity'
+import type { Tree } from '@quorate/tree/tree'
+import { controlPath } from '@quorate/tree/prepare/reserved-paths'
 
 const systemPath = utf8Encode('/zookeeper')
 const clusterPath = utf8Encode('/zookeeper/cluster')

@@ -14,17 +14,15 @@
  * 2. A client waits for one thing at a time, and is woken once for it, and only from {@link Admission.release} or {@link Admission.turnEnded}.
  * 3. What a server does by itself, such as expiry and elections, does not pass here. Neither does the resumption of a session.
  */
-import {
-  assertInvariant,
-  connectRequest,
-  ErrorCode,
-  JuteReader,
-  OpCode,
-  type Platform,
-  readInt32,
-  txnType,
-} from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { connectRequest } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import type { Tree } from '@quorate/tree/tree'
 import type { AccessGate } from '../access/access-gate.ts'
 import type { RefusalReport } from '../access/refusals.ts'
 import type { AuditSink } from '../audit/audit-event.ts'

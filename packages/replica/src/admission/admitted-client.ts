@@ -1,7 +1,11 @@
 /** What admission knows about one client connection. */
-import { ErrorCode } from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
-import { isAuthenticated, shownIdentities, userScheme } from '@quorate/tree/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import {
+  type Identity,
+  isAuthenticated,
+  shownIdentities,
+  userScheme,
+} from '@quorate/tree/acl/identity'
 import type { Principal } from '../access/access-policy.ts'
 import type { HeldWatches } from '../watches/held-watches.ts'
 import type { AdmittedConnection, ClientDescription } from './client-description.ts'

@@ -1,6 +1,6 @@
 /** What admission needs from the replica or the gateway that serves a client. */
-import type { SessionId } from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { ClientLink } from '../driver-port.ts'
 import type { ReplyAccount } from '../front/reply-account.ts'
 import type { Frame } from '../front/request-view.ts'

@@ -1,12 +1,13 @@
 /** The state of one limit on this server: its rates, its sessions and its counts of watches. */
-import { slash, utf8Encode } from '@quorate/protocol'
+import { slash } from '@quorate/protocol/client/path'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
   type IpNetwork,
-  isWithin,
   networkContains,
   parseIpNetwork,
   parsePeerAddress,
-} from '@quorate/tree/internal'
+} from '@quorate/tree/acl/ip-match'
+import { isWithin } from '@quorate/tree/partition/subtree-order'
 import type { DescribedClient } from './client-description.ts'
 import { type Limit, limitName } from './limits.ts'
 import type { Frame, PathAccess } from '../front/request-view.ts'

@@ -6,7 +6,7 @@
  * 2. No client starves: the tag of a waiting client stays, while the tags of those that are served rise.
  * 3. Being idle earns no credit beyond `allowance`, and use without competition leaves no debt.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 
 /** One client's account with one queue. */
 export interface Share {

@@ -7,9 +7,12 @@
  * 3. A limit that only reports changes nothing for any request.
  * 4. A request without a grant uses only the rates of its client's own identity and address.
  */
-import type { LogCode } from '@quorate/consensus'
-import { formatSessionId, OpCode, readInt32, spanEquals, utf8Decode } from '@quorate/protocol'
-import { isSuper } from '@quorate/tree'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
+import { isSuper } from '@quorate/tree/acl/identity'
 import type { ReplicaReport } from '../driver-port.ts'
 import { operationOf } from '../front/operations.ts'
 import { type AdmittedClient, noLimits, type Reservation } from './admitted-client.ts'

@@ -5,9 +5,9 @@
  *
  * Each server enforces them on its own clients. Unknown fields are ignored, so that a later release can add measures.
  */
-import { pathProblem } from '@quorate/protocol'
-import { CodedError } from '@quorate/protocol/internal'
-import { parseIpNetwork } from '@quorate/tree/internal'
+import { pathProblem } from '@quorate/protocol/client/path'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
+import { parseIpNetwork } from '@quorate/tree/acl/ip-match'
 
 /** Only a superuser may write below `/zookeeper/cluster`. */
 export const limitsPath = '/zookeeper/cluster/limits'

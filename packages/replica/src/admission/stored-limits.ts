@@ -1,6 +1,8 @@
 /** Follows the value of `limitsPath` in a tree. It reads the node only when that has changed, because the tree may be on disk. */
-import { spanEquals, utf8Encode } from '@quorate/protocol'
-import { absent, type Tree } from '@quorate/tree'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { limitsPath } from './limits.ts'
 
 const path = utf8Encode(limitsPath)

@@ -6,7 +6,8 @@
  * plus one for each active client, however many paths there are. Small messages, large ones and events are sampled separately, so that
  * many small requests cannot hide the path of a few large ones.
  */
-import { type Platform, slash } from '@quorate/protocol'
+import { slash } from '@quorate/protocol/client/path'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import type { AdmittedClient, LimitCounts, Sample, Second } from './admitted-client.ts'
 import { eventCost, replyCost } from './costs.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'

@@ -3,9 +3,12 @@
  *
  * The record codecs are not used: they refuse null strings, which some clients send for empty ones and which the server accepts.
  */
-import { type JuteReader, OpCode, Perms, txnHeaderLength } from '@quorate/protocol'
-import { isCreate } from '@quorate/tree'
-import { noResult, resultMarkLength } from '@quorate/tree/internal'
+import { Perms } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
+import { isCreate } from '@quorate/tree/prepare/write-request'
+import { noResult, resultMarkLength } from '@quorate/tree/apply/txn-op'
 import { operationOf } from '../front/operations.ts'
 import { RequestView } from '../front/request-view.ts'
 import { unlessMalformed } from '../malformed-record.ts'

@@ -4,18 +4,16 @@
  * 1. Each write of this server's clients is reported once, whether or not its connection is still open.
  * 2. A success is described from its transaction, so the log shows what happened and not what was asked for.
  */
-import type { Proposal } from '@quorate/consensus'
-import {
-  formatSessionId,
-  JuteReader,
-  OpCode,
-  type Platform,
-  readInt32,
-  txnSession,
-  txnType,
-} from '@quorate/protocol'
-import { absent, type Identity, Tree } from '@quorate/tree'
-import { shownIdentities, userScheme } from '@quorate/tree/internal'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
+import { type Identity, shownIdentities, userScheme } from '@quorate/tree/acl/identity'
+import { absent } from '@quorate/tree/store/node-store'
+import { Tree } from '@quorate/tree/tree'
 import type { AdmittedConnection } from '../admission/client-description.ts'
 import type { Frame } from '../front/request-view.ts'
 import { operationOf } from '../front/operations.ts'

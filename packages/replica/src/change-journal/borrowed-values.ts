@@ -3,15 +3,12 @@
  *
  *     values   int crc · int end of the last value · the bytes of each value
  */
-import {
-  ChangeType,
-  JuteWriter,
-  type Platform,
-  readInt32,
-  statLength,
-  writeInt32,
-  type Zxid,
-} from '@quorate/protocol'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { statLength } from '@quorate/protocol/client/stat'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   BorrowedField,
   type Chunk,

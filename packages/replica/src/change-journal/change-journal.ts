@@ -6,8 +6,11 @@
  * 2. After a load, it records only once the tree is exact. Its entries stay as far as the tree has passed through them.
  * 3. Like the tree, it may hold uncommitted transactions between terms.
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import type { ControlChange, Tree, TxnMoment, TxnRecorder } from '@quorate/tree'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { TxnMoment } from '@quorate/tree/apply/txn-applier'
+import type { ControlChange } from '@quorate/tree/partition/control-table'
+import type { Tree, TxnRecorder } from '@quorate/tree/tree'
 import { withValues } from './borrowed-values.ts'
 import {
   type Chunk,

@@ -5,8 +5,10 @@
  * 2. The live chunks are those after the last gap. Only they are served to clients.
  * 3. A chunk that cannot be read, or that leaves memory without being on disk, is removed, which leaves a gap.
  */
-import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
-import { firstIndex } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { firstIndex } from '@quorate/protocol/platform/binary-search'
 import {
   type Chunk,
   type ChunkContent,

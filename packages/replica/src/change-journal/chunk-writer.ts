@@ -1,15 +1,16 @@
 /** Encodes the changes of transactions into the journal's open chunk. It runs for every write, and allocates nothing for a typical one. */
-import {
-  type Acl,
-  ChangeType,
-  JuteWriter,
-  OpCode,
-  type Platform,
-  statLength,
-  type Zxid,
-} from '@quorate/protocol'
-import type { ChangeRecorder, Tree, TxnMoment, WrittenData } from '@quorate/tree'
-import { nodeTypeOf, viewSlackBytes } from '@quorate/tree/internal'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { statLength } from '@quorate/protocol/client/stat'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { ChangeRecorder, WrittenData } from '@quorate/tree/apply/change-recorder'
+import type { TxnMoment } from '@quorate/tree/apply/txn-applier'
+import type { Tree } from '@quorate/tree/tree'
+import { nodeTypeOf } from '@quorate/tree/node-type'
+import { viewSlackBytes } from '@quorate/tree/store/view-slack'
 import { hashOf } from '../access/grant-tree.ts'
 import { valuesHeadLength } from './borrowed-values.ts'
 import {

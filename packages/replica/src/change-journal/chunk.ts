@@ -13,26 +13,23 @@
  *
  * An `acl` is an index into the trailer's ACLs. A change of the value has no `otherAcl`.
  */
+import { acl, type Acl } from '@quorate/protocol/client/acl'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import {
-  type Acl,
-  acl,
   boolean,
   buffer,
   type Codec,
   encode,
   int,
-  JuteReader,
-  JuteWriter,
   long,
-  type Platform,
-  purePlatform,
-  readInt32,
   record,
   string,
   vector,
-  writeInt32,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { unlessMalformed } from '../malformed-record.ts'
 
 /** A state of the tree. The zxid is as Stats show it, like every zxid in the journal. */

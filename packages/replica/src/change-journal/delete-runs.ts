@@ -4,8 +4,12 @@
  * 1. A transaction counts once, even if a load replays it.
  * 2. A run has the ACL of each node that it counts, or none if they are too many.
  */
-import { type Acl, formatSessionId, type Platform, sessionIdOf, type Zxid } from '@quorate/protocol'
-import { rootNode, type Tree, type TxnMoment } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { formatSessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { TxnMoment } from '@quorate/tree/apply/txn-applier'
+import { rootNode } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 
 export interface DeleteRun {
   /** Hexadecimal. */

@@ -7,19 +7,10 @@
  * 1. Each container and TTL node that was deleted within a range has a type note in the same chunk.
  * 2. A note stays true in any chunk. Servers, also of earlier releases, add their own notes to the chunks that they copy.
  */
-import {
-  byte,
-  decode,
-  encode,
-  type GetNodeTypeResponse,
-  getNodeTypeResponse,
-  readLong,
-  record,
-  string,
-  writeLong,
-  type Zxid,
-  zxid,
-} from '@quorate/protocol'
+import { getNodeTypeResponse, type GetNodeTypeResponse } from '@quorate/protocol/client/node-type'
+import { readLong, writeLong } from '@quorate/protocol/jute/bytes'
+import { byte, decode, encode, record, string, zxid } from '@quorate/protocol/jute/codec'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 const version = 2
 const rangeVersion = 3

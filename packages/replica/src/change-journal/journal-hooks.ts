@@ -1,4 +1,5 @@
-import type { ControlChange, Tree } from '@quorate/tree'
+import type { ControlChange } from '@quorate/tree/partition/control-table'
+import type { Tree } from '@quorate/tree/tree'
 
 /** What a group of a partitioned ensemble decides for its change journal. */
 export interface JournalHooks {

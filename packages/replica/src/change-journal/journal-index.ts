@@ -1,5 +1,6 @@
 /** The markers of the live chunks, and the ACLs of their `deletions`. */
-import type { Acl, Zxid } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ChunkContent, JournalMarker } from './chunk.ts'
 import type { ChunkList } from './chunk-list.ts'
 

@@ -1,7 +1,9 @@
 /** The read side of `ChangeJournal`: what it retains, whether a position is in it, and readers of its entries. */
-import { StepQueue } from '@quorate/log'
-import { FetchedDisk } from '@quorate/log/internal'
-import { type Acl, assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
+import { StepQueue } from '@quorate/log/disk/steps'
+import { FetchedDisk } from '@quorate/log/disk/fetched-disk'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type Chunk,
   type EntryMoment,

@@ -2,16 +2,12 @@
  * Steps through the entries of the change journal in one direction, and through the changes of each. It never crosses a gap. Its fields
  * describe the current entry and change as spans of {@link JournalReader.bytes}, which are valid until the next transaction or tick.
  */
-import {
-  type Acl,
-  assertInvariant,
-  ChangeType,
-  readLong,
-  readSessionId,
-  type SessionId,
-  statLength,
-  type Zxid,
-} from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { statLength } from '@quorate/protocol/client/stat'
+import { readLong } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { readSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
   BorrowedField,
   type Chunk,

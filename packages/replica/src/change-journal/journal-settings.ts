@@ -1,4 +1,4 @@
-import type { Disk } from '@quorate/log'
+import type { Disk } from '@quorate/log/disk/disk'
 
 /** How a replica keeps its change journal, from which change streams and the history of nodes are served. */
 export interface JournalSettings {

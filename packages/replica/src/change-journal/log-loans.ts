@@ -5,9 +5,15 @@
  * 1. The log is not purged after the `afterZxid` of a chunk that is still borrowing.
  * 2. A value is taken only from a durable record with the same zxid, time, path and value length.
  */
-import { type Disk, listLogs, LogError, LogPlaces, TxnLogReader } from '@quorate/log'
-import { type FetchedDisk, whenRead } from '@quorate/log/internal'
-import { type Platform, readInt32, readLong, spanEquals, type Zxid } from '@quorate/protocol'
+import { listLogs } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { LogError } from '@quorate/log/log-error'
+import { LogPlaces } from '@quorate/log/txn-log/log-places'
+import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
+import { type FetchedDisk, whenRead } from '@quorate/log/disk/fetched-disk'
+import { readInt32, readLong, spanEquals } from '@quorate/protocol/jute/bytes'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   areValuesWhole,
   type BorrowedValue,

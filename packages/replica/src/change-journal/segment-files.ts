@@ -6,17 +6,16 @@
  * 2. A segment has either imported chunks or this server's own. It gets no more chunks after a restart or a failed write.
  * 3. No disk error is thrown. Only the segments that are being written stay open.
  */
-import {
-  asError,
-  closing,
-  type Disk,
-  type DiskFile,
-  type Done,
-  handOver,
-  writeFileAtomically,
-} from '@quorate/log'
-import { type FetchedDisk, folderOf, inBackground, readFile } from '@quorate/log/internal'
-import { assertInvariant, type Platform } from '@quorate/protocol'
+import type { Disk, DiskFile, Done } from '@quorate/log/disk/disk'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { closing, handOver } from '@quorate/log/disk/steps'
+import { asError } from '@quorate/log/log-error'
+import { folderOf } from '@quorate/log/directory/file-kinds'
+import { inBackground } from '@quorate/log/disk/background'
+import type { FetchedDisk } from '@quorate/log/disk/fetched-disk'
+import { readFile } from '@quorate/log/disk/read-file'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { isMissing, type SegmentFile, type SegmentWrite, SegmentWriter } from './segment-writer.ts'
 import {
   type Chunk,

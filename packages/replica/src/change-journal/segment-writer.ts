@@ -4,16 +4,11 @@
  * 1. A write that a later one replaces is skipped. So is one that is no longer wanted, while the disk is far behind.
  * 2. The waiting writes to one file are started together.
  */
-import {
-  type Disk,
-  type Done,
-  handOver,
-  type Step,
-  versionDirectory,
-  type WritableFile,
-} from '@quorate/log'
-import { inBackground } from '@quorate/log/internal'
-import { assertInvariant } from '@quorate/protocol'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk, Done, WritableFile } from '@quorate/log/disk/disk'
+import { handOver, type Step } from '@quorate/log/disk/steps'
+import { inBackground } from '@quorate/log/disk/background'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 
 export interface SegmentFile {
   readonly path: string

@@ -1,6 +1,6 @@
 /** What a tool must know about the change journal of a stopped replica. */
-import { folderOf } from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
+import { folderOf } from '@quorate/log/directory/file-kinds'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ChangeJournal } from './change-journal.ts'
 import { journalSettingsOf } from './journal-settings.ts'
 import type { SegmentFilesParts } from './segment-files.ts'

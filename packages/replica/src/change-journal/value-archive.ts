@@ -1,5 +1,5 @@
 /** The port to the snapshots, checkpoints and logs that still have the values which the journal has not recorded (ADR 71). */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** One version of a node's value. Zxids are as Stats show them. */
 export interface WantedValue {

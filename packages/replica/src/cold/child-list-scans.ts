@@ -4,8 +4,12 @@
  * Transactions are applied between the pages. A scan records which children they add or remove, and looks those up again when the list
  * is used, so the list is exact at that moment. Requests for the same list share a scan, and scans take turns.
  */
-import { assertInvariant, JuteWriter, lastSlash, readInt32, writeInt32 } from '@quorate/protocol'
-import { absent, compareKeys } from '@quorate/tree'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { absent } from '@quorate/tree/store/node-store'
+import { compareKeys } from '@quorate/tree/stored/ports/key-order'
 import type { ColdReads } from './cold-reads.ts'
 
 /** A list of up to this many names is read in one call. */

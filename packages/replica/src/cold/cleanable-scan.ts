@@ -1,5 +1,7 @@
 /** One pass over the containers or TTL nodes of a tree, in pages. A stored tree loads each page ahead. */
-import { absent, type CleanableKind, type Tree } from '@quorate/tree'
+import { absent } from '@quorate/tree/store/node-store'
+import type { CleanableKind } from '@quorate/tree/store/owner-index'
+import type { Tree } from '@quorate/tree/tree'
 import type { ColdReads, Load } from './cold-reads.ts'
 
 const pathsPerPage = 256

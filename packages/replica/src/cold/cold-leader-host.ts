@@ -5,9 +5,15 @@
  * 2. Heartbeats and commits are never delayed. Nor are the receipts of heartbeats, unless the learner needs its revalidations in order.
  * 3. What is queued when the learner leaves or the leader steps down is dropped, as if it had been lost with the connection.
  */
-import type { ForwardedRequest, Learner, LeaderHost, Proposal } from '@quorate/consensus'
-import { receiptSession } from '@quorate/consensus/internal'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import type {
+  ForwardedRequest,
+  LeaderHost,
+  Learner,
+  Proposal,
+} from '@quorate/consensus/engine/terms'
+import { receiptSession } from '@quorate/consensus/parts/liveness/touch-reports'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ColdReads } from './cold-reads.ts'
 import { LoadQueue } from './load-queue.ts'
 import { RequestPaths } from './request-paths.ts'

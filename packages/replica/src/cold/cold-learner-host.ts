@@ -5,9 +5,9 @@
  * 1. The leader's messages take effect in the order in which they came: a sync is answered only after the transactions before it.
  * 2. The consensus engine treats a delivered transaction as applied, so all are applied before this server leaves its leader.
  */
-import type { LearnerHost, Proposal } from '@quorate/consensus'
-import { receiptSession } from '@quorate/consensus/internal'
-import type { SessionId } from '@quorate/protocol'
+import type { LearnerHost, Proposal } from '@quorate/consensus/engine/terms'
+import { receiptSession } from '@quorate/consensus/parts/liveness/touch-reports'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ColdReads } from './cold-reads.ts'
 import { LoadQueue } from './load-queue.ts'
 

@@ -5,15 +5,15 @@
  * 1. A load that fails stops the server and never completes.
  * 2. No callback runs, and no node stays pinned, after {@link ColdReads.stop}.
  */
-import {
-  lastSlash,
-  OpCode,
-  type Platform,
-  type SessionId,
-  txnSession,
-  txnType,
-} from '@quorate/protocol'
-import { absent, type Pin, Tree, type TreeStorage } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { lastSlash } from '@quorate/protocol/client/path'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Pin } from '@quorate/tree/stored/cache/prefetcher'
+import type { TreeStorage } from '@quorate/tree/stored/cache/tree-storage'
+import { Tree } from '@quorate/tree/tree'
 import { Queue } from '../collections/queue.ts'
 import { RequestPaths } from './request-paths.ts'
 

@@ -8,8 +8,9 @@
  * 1. The requests that have arrived after a delayed one are loaded with it, so a pipelining client waits once for many.
  * 2. Loaded nodes stay pinned until the writes that their connection has submitted are answered, because reads wait for those.
  */
-import { OpCode, readInt32 } from '@quorate/protocol'
-import { absent } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { absent } from '@quorate/tree/store/node-store'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { changesTree } from '../front/operations.ts'
 import { operationIn } from '../front/request-view.ts'

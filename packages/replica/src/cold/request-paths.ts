@@ -1,5 +1,5 @@
 /** Finds the nodes that a request will look up. */
-import { lastSlash } from '@quorate/protocol'
+import { lastSlash } from '@quorate/protocol/client/path'
 import type { PathUse } from '../front/operations.ts'
 import { RequestView } from '../front/request-view.ts'
 

@@ -1,7 +1,9 @@
 /** The history of a `Replica`: the caller has recovered the tree, and its driver writes the log. */
-import type { Appointment, Proposal } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { ReplicaReport } from '../driver-port.ts'
 import type { StandaloneHistory } from '../persistence/member-history.ts'
 import type { Replayed } from '../persistence/snapshot-schedule.ts'

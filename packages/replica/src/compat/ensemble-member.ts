@@ -1,21 +1,22 @@
 /** The form of a member's replica that takes one options object and one driver. It adds no behaviour to `ServerReplica`. */
+import type { ConsensusName, LearnerView } from '@quorate/consensus/engine/engine'
+import type {
+  Dialling,
+  DialListener,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
 import type {
   ConsensusHost,
-  ConsensusName,
-  DialListener,
-  Dialling,
-  HostPort,
   LeaderHost,
   LeaderTerm,
   LearnerHost,
   LearnerTerm,
-  LearnerView,
-  PeerLink,
-  PeerLinkListener,
   Proposal,
-  ZabOptions,
-} from '@quorate/consensus'
-import type { Disk } from '@quorate/log'
+} from '@quorate/consensus/engine/terms'
+import type { ZabOptions } from '@quorate/consensus/zab/zab-ports'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import type { Disk } from '@quorate/log/disk/disk'
 import type { HistorySettings } from '../composition/disk-storage.ts'
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
 import { ServerReplica } from '../composition/server-replica.ts'

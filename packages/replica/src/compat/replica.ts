@@ -1,6 +1,6 @@
 /** The form of a standalone replica whose caller recovers the tree and writes the log. It adds no behaviour to `ServerReplica`. */
-import type { Zxid } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import { ServerReplica } from '../composition/server-replica.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'

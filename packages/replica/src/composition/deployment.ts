@@ -1,5 +1,6 @@
 /** Everything in which a standalone server and a member of an ensemble differ. The rest of the replica is the same for both. */
-import type { Engine, Term } from '@quorate/consensus'
+import type { Engine } from '@quorate/consensus/engine/engine'
+import type { Term } from '@quorate/consensus/engine/terms'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { DiskHistory } from '../persistence/disk-history.ts'
 import type { ReplicaHistory } from '../persistence/member-history.ts'

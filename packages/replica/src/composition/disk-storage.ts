@@ -1,6 +1,7 @@
 /** Where a replica keeps its history, and how that history reports to the driver. */
-import type { LogCode } from '@quorate/consensus'
-import { LoadProgressReporter, type RecoveryReport } from '@quorate/log'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { RecoveryReport } from '@quorate/log/recovery/recovery'
+import { LoadProgressReporter } from '@quorate/log/recovery/sliced-load'
 import type { DiskHistoryOptions } from '../persistence/disk-history-options.ts'
 import { ChangeJournal } from '../change-journal/change-journal.ts'
 import { type JournalSettings, journalSettingsOf } from '../change-journal/journal-settings.ts'

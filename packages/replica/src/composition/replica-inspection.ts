@@ -1,7 +1,7 @@
 /** The state of a replica that the four-letter words report, and the log that backups read. */
-import type { EngineStatus } from '@quorate/consensus'
-import { type Progress, ProgressWatch } from '@quorate/consensus/internal'
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
+import { type Progress, ProgressWatch } from '@quorate/consensus/quorum/progress-watch'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { AccessState } from '../access/access-state.ts'
 import { noRefusals } from '../access/refusals.ts'
 import { type AdmissionView, noTraffic } from '../admission/traffic-report.ts'

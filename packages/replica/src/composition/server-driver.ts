@@ -2,18 +2,18 @@
  * The ports through which a replica reaches time, disk and peers. The driver's calls into the replica, including disk completion callbacks,
  * never overlap.
  */
+import type { EnginePorts, MembershipStore } from '@quorate/consensus/engine/engine-ports'
 import type {
   Appointment,
   Clock,
   Dialling,
   DialListener,
-  EnginePorts,
-  MembershipStore,
-  Role,
-} from '@quorate/consensus'
-import type { StepQueue } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+} from '@quorate/consensus/engine/peer-link'
+import type { Role } from '@quorate/consensus/engine/terms'
+import type { StepQueue } from '@quorate/log/disk/steps'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { ReplicaReport } from '../driver-port.ts'
 
 /** Is notified of every step of a replica's history. Bytes are valid during the call. */

@@ -5,18 +5,15 @@
  * 1. The engine is created after the history is loaded, and replaced only for a repair.
  * 2. After `stop` the replica takes no new input, and starts no new service.
  */
-import {
-  type Engine,
-  EngineError,
-  type EngineStatus,
-  type PeerLink,
-  type PeerLinkListener,
-  type PeerPort,
-  type Membership,
-} from '@quorate/consensus'
-import { refuseLink } from '@quorate/consensus/internal'
-import { assertInvariant, type SessionId, type Zxid } from '@quorate/protocol'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { Engine, EngineStatus, PeerPort } from '@quorate/consensus/engine/engine'
+import { EngineError } from '@quorate/consensus/engine/engine-error'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { refuseLink } from '@quorate/consensus/parts/peers/peer-limits'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
 import type { FileUpkeep } from '../persistence/damage/file-upkeep.ts'

@@ -4,9 +4,11 @@
  * 1. Everything that is applied is durable, so a snapshot need not wait for an fsync.
  * 2. A shutdown completes and answers the writes in flight, because no other server can report their outcome.
  */
-import { checkDataEngine, createEngine, type Engine } from '@quorate/consensus'
-import { CommitDelay } from '@quorate/consensus/internal'
-import { StepQueue } from '@quorate/log'
+import { createEngine } from '@quorate/consensus/create-engine'
+import type { Engine } from '@quorate/consensus/engine/engine'
+import { checkDataEngine } from '@quorate/consensus/engine/hard-state'
+import { CommitDelay } from '@quorate/consensus/parts/log/commit-delay'
+import { StepQueue } from '@quorate/log/disk/steps'
 import { DiskHistory } from '../persistence/disk-history.ts'
 import type { StandaloneHistory } from '../persistence/member-history.ts'
 import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'

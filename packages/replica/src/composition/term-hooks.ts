@@ -4,13 +4,13 @@
  */
 import type {
   ForwardedRequest,
-  Learner,
   LeaderHost,
+  Learner,
   LearnerHost,
   Proposal,
-} from '@quorate/consensus'
-import { receiptSession } from '@quorate/consensus/internal'
-import type { SessionId } from '@quorate/protocol'
+} from '@quorate/consensus/engine/terms'
+import { receiptSession } from '@quorate/consensus/parts/liveness/touch-reports'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Auditor } from '../audit/auditor.ts'
 
 export interface TermHooks {

@@ -12,14 +12,15 @@ import type {
   LeaderTerm,
   LearnerHost,
   LearnerTerm,
-  LogCode,
   Proposal,
   Term,
-} from '@quorate/consensus'
-import type { ApachePresence } from '@quorate/consensus/internal'
-import { assertInvariant } from '@quorate/protocol'
-import { type Complete, isSimulated } from '@quorate/protocol/internal'
-import type { Tree } from '@quorate/tree'
+} from '@quorate/consensus/engine/terms'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { ApachePresence } from '@quorate/consensus/engine/engine'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Complete } from '@quorate/protocol/complete'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
+import type { Tree } from '@quorate/tree/tree'
 import { ClientService, type ServicePorts } from '../client-service.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import { ChangePeers } from '../change-streams/peers/change-peers.ts'

@@ -1,6 +1,8 @@
 /** Adds identities to a connection: from an auth packet, or from the client's certificate. */
-import { digestId, ErrorCode, type JuteReader } from '@quorate/protocol'
-import { ipIdentity, isAgent, superIdentity } from '@quorate/tree'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { ipIdentity, isAgent, superIdentity } from '@quorate/tree/acl/identity'
 import type { Logins } from '../access/logins.ts'
 import type { ClientConnection } from './client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'

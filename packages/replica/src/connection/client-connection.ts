@@ -4,16 +4,13 @@
  * 1. Replies are sent in request order. A read is deferred while an earlier write is in flight; see `reply-order.ts`.
  * 2. A watch event is sent before any reply that shows its change.
  */
-import {
-  Capability,
-  ErrorCode,
-  type EventType,
-  KeeperState,
-  type SessionId,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
-import { identitiesLength, type Identity, ipIdentity, isSuper, type Watcher } from '@quorate/tree'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { type EventType, KeeperState } from '@quorate/protocol/client/watch-event'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { identitiesLength, type Identity, ipIdentity, isSuper } from '@quorate/tree/acl/identity'
+import type { Watcher } from '@quorate/tree/watches/watch-table'
 import { lacksLoginFor } from '../access/unlisted-nodes.ts'
 import {
   type NotedRequest,

@@ -6,12 +6,14 @@ import {
   Capability,
   connectRequest,
   connectResponse,
-  JuteReader,
-  readInt32,
-  type SessionId,
   SessionRefusal,
-} from '@quorate/protocol'
-import { agentIdentity, outcomesPerSession, type Tree } from '@quorate/tree'
+} from '@quorate/protocol/client/connect-records'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { agentIdentity } from '@quorate/tree/acl/identity'
+import { outcomesPerSession } from '@quorate/tree/outcomes/outcome-rings'
+import type { Tree } from '@quorate/tree/tree'
 import { unlessMalformed } from '../malformed-record.ts'
 import { authenticateCertificate } from './authentication.ts'
 import type { ClientConnection } from './client-connection.ts'

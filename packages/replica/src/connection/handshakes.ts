@@ -1,5 +1,7 @@
 /** Carries out what {@link ConnectHandler} decides about a connection's first frame: a new session, a reconnection or a refusal. */
-import { OpCode, type SessionId, SessionRefusal } from '@quorate/protocol'
+import { SessionRefusal } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Logins } from '../access/logins.ts'
 import type { ReplicaStats } from '../monitoring/replica-stats.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'

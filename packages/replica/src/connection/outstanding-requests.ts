@@ -6,7 +6,8 @@
  * 2. Only the latest request can be withdrawn, and only while it is unanswered.
  * 3. `barrierCount` and the byte counts cover only the requests that are still unanswered.
  */
-import { assertInvariant, OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { ReplyAccount } from '../front/reply-account.ts'
 
 /** A request that waits for earlier writes on its connection. */

@@ -1,5 +1,5 @@
 /** Makes a replica's client service the backend of a front end. */
-import type { Tree } from '@quorate/tree'
+import type { Tree } from '@quorate/tree/tree'
 import type { Logins } from '../access/logins.ts'
 import type { StoredLimits } from '../admission/stored-limits.ts'
 import type { Backend } from '../front/front-end.ts'

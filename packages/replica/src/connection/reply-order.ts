@@ -4,7 +4,10 @@
  * 1. A reply is sent only after all replies of its connection that have a lower ordinal, and each request is answered once.
  * 2. A reply that is ready early is encoded and queued, so it shows the state of that moment. A waiting read is executed when it is next.
  */
-import { assertInvariant, ErrorCode, readLong, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { readLong } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ClientConnection } from './client-connection.ts'
 import type { OrderedRequest } from '../requests/write.ts'
 

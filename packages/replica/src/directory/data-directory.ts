@@ -5,34 +5,25 @@
  * 2. Logs and snapshots go in one chain of background calls, for which a truncation or an installation waits.
  * 3. Whatever the configuration would have kept is reported.
  */
-import type { LogCode } from '@quorate/consensus'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { parseSnapshotName, type SnapshotFile } from '@quorate/log/disk/data-directories'
+import type { Disk, DiskCall, Done, Reply } from '@quorate/log/disk/disk'
+import { asError } from '@quorate/log/log-error'
+import { folderOf } from '@quorate/log/directory/file-kinds'
 import {
-  asError,
-  type Disk,
-  type DiskCall,
-  type Done,
-  parseSnapshotName,
-  type Reply,
-  type SnapshotFile,
-} from '@quorate/log'
-import {
-  folderOf,
-  inBackground,
   type Inventory,
-  isCheckpoint,
   type ListedFile,
   listFiles,
-  readableOf,
-  type Reason,
-  type Removal,
   type ReplicaPlaces,
-  type Retention,
-  type Situation,
   type StoredFile,
-  whenRead,
-} from '@quorate/log/internal'
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+} from '@quorate/log/directory/inventory'
+import type { Reason, Removal, Retention, Situation } from '@quorate/log/directory/removal'
+import { isCheckpoint } from '@quorate/log/directory/undo-files'
+import { inBackground } from '@quorate/log/disk/background'
+import { whenRead } from '@quorate/log/disk/fetched-disk'
+import { readableOf } from '@quorate/log/recovery/purge'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { ServerDriver } from '../composition/server-driver.ts'
 import { UnloadableSnapshots } from '../persistence/damage/unloadable-snapshots.ts'
 import { called, type Task } from './disk-task.ts'

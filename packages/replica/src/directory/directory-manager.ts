@@ -5,24 +5,22 @@
  * 1. One round runs at a time. It never waits for a snapshot, a checkpoint or a compaction.
  * 2. A decision holds only while the history has the revision that it had before the inventory, and the data the same state.
  */
-import { type Reply, StepQueue } from '@quorate/log'
+import type { Reply } from '@quorate/log/disk/disk'
+import { StepQueue } from '@quorate/log/disk/steps'
+import type { Volume } from '@quorate/log/directory/file-kinds'
+import { bytesOf, type Inventory, ofKind } from '@quorate/log/directory/inventory'
 import {
-  bytesOf,
-  type Inventory,
-  type JournalSpan,
   mayPurgeEarly,
   nextRemoval,
-  ofKind,
   type Shortage,
   type Situation,
   surplusOf,
   unarchivedLogs,
-  undoReachOf,
-  undoSourcesOf,
-  type Volume,
-} from '@quorate/log/internal'
-import { assertInvariant, InvariantError, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+} from '@quorate/log/directory/removal'
+import { type JournalSpan, undoReachOf, undoSourcesOf } from '@quorate/log/directory/undo-files'
+import { assertInvariant, InvariantError } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { ServerReplica } from '../composition/server-replica.ts'
 import { DataDirectory, type DirectoryPort } from './data-directory.ts'
 import { called, runTask, type Task } from './disk-task.ts'

@@ -1,5 +1,6 @@
 /** Lets a sequence of callback calls be written as a generator. Unlike a promise, it continues within the callback's own event. */
-import { asError, type Reply } from '@quorate/log'
+import type { Reply } from '@quorate/log/disk/disk'
+import { asError } from '@quorate/log/log-error'
 
 export type Task<T> = Generator<(done: Reply<unknown>) => void, T, unknown>
 

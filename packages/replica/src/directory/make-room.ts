@@ -1,17 +1,9 @@
 /** Frees space after a write has failed. It counts what it removes, because a file system may report freed space late. */
-import {
-  bytesOf,
-  folderOf,
-  type Inventory,
-  isStoreCheckRequested,
-  readRepairNote,
-  nextRemoval,
-  ofKind,
-  reasons,
-  type Situation,
-  surplusOf,
-  type Volume,
-} from '@quorate/log/internal'
+import { readRepairNote } from '@quorate/log/damage/repair-note'
+import { folderOf, type Volume } from '@quorate/log/directory/file-kinds'
+import { bytesOf, type Inventory, ofKind } from '@quorate/log/directory/inventory'
+import { nextRemoval, reasons, type Situation, surplusOf } from '@quorate/log/directory/removal'
+import { isStoreCheckRequested } from '@quorate/log/recovery/stored/store-check'
 import type { DataDirectory, DirectoryPort } from './data-directory.ts'
 import type { Task } from './disk-task.ts'
 

@@ -1,5 +1,6 @@
 /** Measures and adds up the disk space of a server's replicas, which share its volumes and may run on different threads. */
-import { bytesOf, type Inventory, isForUndo, ofKind } from '@quorate/log/internal'
+import { bytesOf, type Inventory, ofKind } from '@quorate/log/directory/inventory'
+import { isForUndo } from '@quorate/log/directory/undo-files'
 import type { ServerReplica } from '../composition/server-replica.ts'
 
 export interface SpaceUsage {

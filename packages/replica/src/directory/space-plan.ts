@@ -4,7 +4,7 @@
  * The capacity is the space that is free or holds the server's files. What remains of it beside the tree and a reserve for one more copy
  * is spare. A quarter of the spare space stays free, the history may take a quarter, and a snapshot is due after an eighth.
  */
-import type { Volume } from '@quorate/log/internal'
+import type { Volume } from '@quorate/log/directory/file-kinds'
 import type { SpaceUsage } from './space-ledger.ts'
 
 export interface Volumes {

@@ -12,7 +12,7 @@
  * 3. Closing is final. It leaves the phase as it is, because requests that are in flight still complete.
  * 4. A paused socket does not report a disconnect. So a handshake, a hold, a rate limit and a delayed login read on, up to `earlyBytesMax`.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { ClientLink } from '../driver-port.ts'
 
 export type InputPhase =

@@ -5,13 +5,10 @@
  * A reader either has frames passed to it by {@link FrameSplitter.take}, which copies only those that must wait, or keeps all input and
  * follows it with a cursor of its own.
  */
-import {
-  assertInvariant,
-  type BufferPool,
-  purePlatform,
-  readInt32,
-  writeInt32,
-} from '@quorate/protocol'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import type { BufferPool } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 
 const noBytes = new Uint8Array(0)
 /** The xid and the type of a request. */

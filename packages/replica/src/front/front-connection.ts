@@ -5,24 +5,17 @@
  * 1. Frames are sent in the order in which they are written.
  * 2. Nothing is sent while the connection is held (ADR 38), or before its lease allows it (ADR 54).
  */
-import type { LogCode } from '@quorate/consensus'
-import {
-  ErrorCode,
-  EventType,
-  formatSessionId,
-  JuteWriter,
-  KeeperState,
-  type MoveNotice,
-  moveNotice,
-  type Platform,
-  type SessionId,
-  watcherEvent,
-  writeInt32,
-  writeLong,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { watcherEvent } from '@quorate/protocol/client/client-records'
+import { moveNotice, type MoveNotice } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { EventType, KeeperState } from '@quorate/protocol/client/watch-event'
+import { writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { AccessGate } from '../access/access-gate.ts'
 import type { AdmittedClient } from '../admission/admitted-client.ts'
 import type { ClientLink, ReplicaReport } from '../driver-port.ts'

@@ -7,7 +7,11 @@
  * 2. A client that does not read costs bounded memory: first its requests are no longer read, then it is disconnected.
  * 3. An event may wait for a later event-loop iteration, but not beyond the next reply of its connection.
  */
-import { type EventType, OpCode, type Platform, readInt32, type Zxid } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { EventType } from '@quorate/protocol/client/watch-event'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { AccessGate, type GatePorts } from '../access/access-gate.ts'
 import { Admission, type AdmissionPorts, type Verdict } from '../admission/admission.ts'
 import { largeBytes } from '../admission/traffic-meter.ts'

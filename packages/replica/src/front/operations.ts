@@ -1,5 +1,6 @@
 /** The table of operations: what the server knows about each type of request before it executes one. */
-import { Capability, OpCode, type OpName } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode, type OpName } from '@quorate/protocol/client/op-code'
 import type { AuditOperation } from '../audit/audit-event.ts'
 
 /** What a request needs of a node: its Stat and ACL (`read`), also its `data`, a `list` of its children, a `scan` below it, or its parent too (`write`). */

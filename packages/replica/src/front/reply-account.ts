@@ -1,5 +1,5 @@
 /** Estimates and bounds the replies that one connection is owed. No more bytes are released than were reserved. */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 
 /** A client's unanswered reads may be expected to return this much. */
 const expectedBytesMax = 2 * 1_048_576

@@ -5,7 +5,7 @@
  * Each new buffer is allocated outside the JavaScript heap. A few thousand allocations per second pause the server for milliseconds at a
  * time.
  */
-import type { BufferPool } from '@quorate/protocol'
+import type { BufferPool } from '@quorate/protocol/jute/jute-writer'
 
 const classes = [
   { bytes: 256, spareMax: 1_024 },

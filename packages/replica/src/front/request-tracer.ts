@@ -1,5 +1,5 @@
 /** What a front end reports to a server that exports traces. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** It has no session ID, because a session's password can follow from that. */
 export interface TracedClient {

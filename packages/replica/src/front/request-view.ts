@@ -1,7 +1,9 @@
 /** Steps through the paths that a request names, without executing it. A view can be reused, so it allocates almost nothing. */
-import { JuteError, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
-import { isCreate, WriteRequest } from '@quorate/tree'
-import { nextOperation } from '@quorate/tree/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { isCreate, nextOperation, WriteRequest } from '@quorate/tree/prepare/write-request'
 import { ReadRequest } from '../requests/read-request.ts'
 import { type Operation, operationOf, type PathUse } from './operations.ts'
 

@@ -4,7 +4,7 @@
  * 1. A body never changes.
  * 2. It knows nothing of permissions: the caller checks each reader first.
  */
-import { spanEquals } from '@quorate/protocol'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
 
 export interface SharedBody {
   readonly bytes: Uint8Array

@@ -2,7 +2,7 @@
  * Tells the leader which gateway connection a forwarded request came through, by appending a `LaneClaim` to the request's identities. Only
  * the learner and the leader see this identity: ACLs, `whoAmI` and the audit log do not. No authentication scheme grants it.
  */
-import type { Identity } from '@quorate/tree'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { LaneClaim } from './leader-rules.ts'
 
 const laneScheme = 'quorate-lane'

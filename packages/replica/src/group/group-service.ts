@@ -1,7 +1,9 @@
 /** What the partition package can ask of a replica while it serves, in any role. */
-import type { Appointment } from '@quorate/consensus'
-import type { SessionId } from '@quorate/protocol'
-import type { Identity, SnapshotImage, Tree } from '@quorate/tree'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { ChangeService } from '../change-streams/serving/change-service.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'

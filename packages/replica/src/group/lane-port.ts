@@ -1,6 +1,6 @@
 /** What a lane adds to a `ClientLink`. A lane is one client's connection to one group of a partitioned ensemble, relayed by a gateway. */
-import type { JuteReader } from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { LaneClaim } from './leader-rules.ts'
 

@@ -1,6 +1,10 @@
 /** Connects a leader's write pipeline with the rules of its group. Each check returns an ErrorCode. */
-import { ErrorCode, type JuteReader, OpCode, type SessionId, sessionIdOf } from '@quorate/protocol'
-import type { Preparer, Tree } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { type SessionId, sessionIdOf } from '@quorate/protocol/txn/zxid'
+import type { Preparer } from '@quorate/tree/prepare/preparer'
+import type { Tree } from '@quorate/tree/tree'
 import { endedFenceCxid, serverWrite, type Write } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import type { AuthorityHost } from '../roles/authority.ts'

@@ -1,6 +1,10 @@
 /** The decisions that the leader of a group leaves to the partition package. Each election creates a new instance. */
-import type { JuteReader, JuteWriter, SessionId, Zxid } from '@quorate/protocol'
-import type { Preparer, RequestContext, Tree } from '@quorate/tree'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import type { Preparer } from '@quorate/tree/prepare/preparer'
+import type { RequestContext } from '@quorate/tree/prepare/request-context'
+import type { Tree } from '@quorate/tree/tree'
 
 /** Identifies the lane (one client's connection to this group, relayed by a gateway) through which a write came. */
 export interface LaneClaim {

@@ -5,9 +5,15 @@
  *    mistakes another transaction for the result of its command.
  * 2. A barrier that the end of a term interrupts starts again in the next term.
  */
-import type { Appointment } from '@quorate/consensus'
-import { encode, ErrorCode, OpCode, reconfigRequest, type SessionId } from '@quorate/protocol'
-import { agentIdentity, type SnapshotImage, type Tree } from '@quorate/tree'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { reconfigRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { agentIdentity } from '@quorate/tree/acl/identity'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { ChangeService } from '../change-streams/serving/change-service.ts'
 import type { ClientService } from '../client-service.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'

@@ -10,17 +10,15 @@
  * 4. A connection resumes only if no transaction of its session has come through another one. Resuming does not claim the session.
  *    The lanes of a partitioned ensemble do not need this rule, because the log records the generation of their session.
  */
-import type { Proposal } from '@quorate/consensus'
-import {
-  assertInvariant,
-  ErrorCode,
-  OpCode,
-  readInt32,
-  txnType,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
-import type { Tree } from '@quorate/tree'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
+import type { Tree } from '@quorate/tree/tree'
 import type { Load } from '../cold/cold-reads.ts'
 import { Queue } from '../collections/queue.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'

@@ -1,5 +1,7 @@
 /** Keeps a copy of each ordered request until it is answered, so that it can be submitted again under the next leader. */
-import { assertInvariant, JuteWriter, readInt32 } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { Queue } from '../collections/queue.ts'
 import { thresholdDefaults, type Thresholds } from '../front/thresholds.ts'
 import type { OrderedRequest } from '../requests/write.ts'

@@ -5,7 +5,7 @@
  * 2. The client resumes its session on an Apache ZooKeeper server, syncs, and concludes that W failed. An Apache leader logs nothing of it.
  * 3. The next leader does not know which server has the session. It would accept W if this server resumed the connection.
  */
-import type { ApachePresence } from '@quorate/consensus/internal'
+import type { ApachePresence } from '@quorate/consensus/engine/engine'
 
 export interface TermSuccession {
   readonly previousEpoch: number

@@ -4,7 +4,10 @@
  *
  * Compatibility: Apache ZooKeeper sends the same codes to every client.
  */
-import { ErrorCode, OpCode, readInt32, replyHeaderLength, writeInt32 } from '@quorate/protocol'
+import { replyHeaderLength } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import { isKeeperFlagsPath } from './keeper-paths.ts'
 
 const knownCodes: ReadonlySet<number> = new Set([

@@ -2,7 +2,7 @@
  * The feature flags of ClickHouse Keeper that a server advertises. ClickHouse reads them once per session and has no fallback for a flag
  * that it has seen, so a flag is set only if it works in this mode and with the present leader.
  */
-import type { Tree } from '@quorate/tree'
+import type { Tree } from '@quorate/tree/tree'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Authority } from '../roles/authority.ts'
 

@@ -1,18 +1,17 @@
 /** `/keeper` and its children. They differ between servers, so they are not in the tree, and the root does not list them. */
 import {
-  ChildFilter,
-  encode,
   getChildren2Response,
   getChildrenResponse,
   getDataResponse,
-  listWithDataResponse,
-  OpCode,
-  spanEquals,
-  type Stat,
   statResponse,
-  utf8Encode,
-} from '@quorate/protocol'
-import { keeperPath } from '@quorate/tree/internal'
+} from '@quorate/protocol/client/client-records'
+import { ChildFilter, listWithDataResponse } from '@quorate/protocol/client/keeper-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { encode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { keeperPath } from '@quorate/tree/prepare/reserved-paths'
 import type { ReadRequest } from '../requests/read-request.ts'
 import { encodeKeeperFlags, keeperApiVersion, type KeeperFlags } from './keeper-flags.ts'
 import { keeperChildNames, keeperChildPaths } from './keeper-paths.ts'

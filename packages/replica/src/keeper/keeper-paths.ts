@@ -1,5 +1,6 @@
 /** The children of `/keeper`. */
-import { spanEquals, utf8Encode } from '@quorate/protocol'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 
 const flagNames = ['feature_flags', 'api_version']
 export const keeperChildNames: readonly string[] = [...flagNames, 'availability_zone']

@@ -7,8 +7,9 @@
  * 3. The input that such clients have buffered is bounded in total. Only bytes that have arrived count, not declared lengths.
  * 4. Any other long request loses its body, and then fails with BadArguments. ClickHouse does not retry that, and keeps its session.
  */
-import { OpCode, readInt32 } from '@quorate/protocol'
-import { txnBytesMax } from '@quorate/tree/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { txnBytesMax } from '@quorate/tree/prepare/request-context'
 import { operationOf } from '../front/operations.ts'
 import { type Frame, RequestView } from '../front/request-view.ts'
 

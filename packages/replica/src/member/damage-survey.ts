@@ -1,6 +1,6 @@
 /** Ends the wait of a damaged member if every voter is damaged. No peer can repair it then, so it fails as it would without peers. */
-import type { MembershipStore } from '@quorate/consensus'
-import { LogError } from '@quorate/log'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import { LogError } from '@quorate/log/log-error'
 import type { TermHost } from '../composition/term-host.ts'
 import type { Damage } from '../persistence/damage/history-repair.ts'
 import { withWaysOut } from '../persistence/damage/verdict.ts'

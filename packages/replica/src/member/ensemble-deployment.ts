@@ -1,15 +1,13 @@
 /** A replica with peers: it runs a replicated engine, shows the membership to clients, and may serve reads while it has no leader. */
-import {
-  type Appointment,
-  type ConsensusName,
-  createEngine,
-  type Engine,
-  type EngineOptions,
-  type EnginePorts,
-  membershipInNode,
-} from '@quorate/consensus'
-import { assertInvariant, isWellFormedTxn } from '@quorate/protocol'
-import type { Complete } from '@quorate/protocol/internal'
+import { createEngine } from '@quorate/consensus/create-engine'
+import type { ConsensusName, Engine } from '@quorate/consensus/engine/engine'
+import type { EngineOptions } from '@quorate/consensus/engine/engine-options'
+import type { EnginePorts } from '@quorate/consensus/engine/engine-ports'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { membershipInNode } from '@quorate/consensus/quorum/parse-membership'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
+import type { Complete } from '@quorate/protocol/complete'
 import type { Deployment } from '../composition/deployment.ts'
 import { changeJournalOf, type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
 import { DriverClock, type PeerDriver, type ServerDriver } from '../composition/server-driver.ts'

@@ -1,14 +1,13 @@
 /** Whether grants are enforced at the end of the log. A member without a term decides by this which peers it admits (ADR 61). */
-import type { Proposal } from '@quorate/consensus'
-import {
-  JuteReader,
-  OpCode,
-  readInt32,
-  txnHeaderLength,
-  txnType,
-  utf8Encode,
-} from '@quorate/protocol'
-import { absent, isCreate, type Tree } from '@quorate/tree'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txnHeaderLength, txnType } from '@quorate/protocol/txn/txn-records'
+import { isCreate } from '@quorate/tree/prepare/write-request'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { accessPath } from '../access/access-rules.ts'
 import { accessPolicyOf, isAccessPath } from '../access/stored-access.ts'
 

@@ -4,8 +4,9 @@
  * Such a member keeps its role, because its memory may hold the only copy. It notifies all members at every tick, so that a new leader
  * knows too. A leader accepts writes while the other connected voters are a quorum. Every commit then reaches at least one of them.
  */
-import type { EngineStatus, MembershipStore } from '@quorate/consensus'
-import { boolean, long, record } from '@quorate/protocol'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import { boolean, long, record } from '@quorate/protocol/jute/codec'
 import {
   type Answerer,
   answererOf,

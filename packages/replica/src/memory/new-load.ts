@@ -4,8 +4,14 @@
  * Compatibility: they fail with SystemError, because kazoo and older Java clients know neither QuotaExceeded nor ThrottledOp. Apache
  * ZooKeeper accepts load until it runs out of memory.
  */
-import { ChangeRequestFlag, changesRequest, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
-import { absent, isCreate, isSuper, type Tree } from '@quorate/tree'
+import { ChangeRequestFlag, changesRequest } from '@quorate/protocol/client/change-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { isSuper } from '@quorate/tree/acl/identity'
+import { isCreate } from '@quorate/tree/prepare/write-request'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { AdmittedConnection } from '../admission/client-description.ts'
 import { isWrite } from '../front/operations.ts'
 import { type Frame, RequestView } from '../front/request-view.ts'

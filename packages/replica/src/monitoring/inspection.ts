@@ -1,5 +1,5 @@
 /** The read-only views of a replica for four-letter words, metrics and logs. All of them are cheap to obtain. */
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 
 /** One client connection, as `cons` lists it. Times are ms on the replica's monotonic clock. */
 export interface ConnectionView {

@@ -3,7 +3,7 @@
  *
  * Compatibility: a write that fails or is refused counts too. Apache ZooKeeper counts a failed read, but not a failed write.
  */
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { counter, type Metric, type MetricSet, metricSet } from './metric-set.ts'
 
 const allTypes: readonly number[] = Object.values(OpCode)

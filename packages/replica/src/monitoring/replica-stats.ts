@@ -1,6 +1,8 @@
 /** A replica's statistics, and the views that report them. */
-import type { Platform, SessionId } from '@quorate/protocol'
-import type { Tree, Watcher, WatchTable } from '@quorate/tree'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
+import type { Watcher, WatchTable } from '@quorate/tree/watches/watch-table'
 import { AccessState } from '../access/access-state.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { FrontStats } from '../front/front-stats.ts'

@@ -1,5 +1,5 @@
 /** The latency of answered requests by kind, since the start of the replica. `srst` does not reset it. */
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { isWrite } from '../front/operations.ts'
 import { Histogram, type HistogramView } from './histogram.ts'
 import { type MetricSet, metricSet, summary, type Totals } from './metric-set.ts'

@@ -1,5 +1,5 @@
 /** The facts that a server needs to explain ended sessions and slow requests. An observer never changes what the replica does. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontConnection } from '../front/front-connection.ts'
 import type { RequestTracer } from '../front/request-tracer.ts'

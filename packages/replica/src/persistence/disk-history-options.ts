@@ -1,15 +1,16 @@
-import type { Appointment, ConsensusName, LogCode, Proposal } from '@quorate/consensus'
-import type {
-  Decompressor,
-  Disk,
-  LoadPacing,
-  RecoveryReport,
-  SnapshotWriterOptions,
-  StepQueue,
-  TxnLogOptions,
-} from '@quorate/log'
-import type { Platform } from '@quorate/protocol'
-import type { TreeOptions } from '@quorate/tree'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { StepQueue } from '@quorate/log/disk/steps'
+import type { RecoveryReport } from '@quorate/log/recovery/recovery'
+import type { LoadPacing } from '@quorate/log/recovery/sliced-load'
+import type { Decompressor } from '@quorate/log/snapshot/compression'
+import type { SnapshotWriterOptions } from '@quorate/log/snapshot/snapshot-writer'
+import type { TxnLogOptions } from '@quorate/log/txn-log/txn-log-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { TreeOptions } from '@quorate/tree/tree'
 import type { HistoryObserver } from '../composition/server-driver.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'

@@ -11,28 +11,28 @@
  * 6. A history that may have lost what it acknowledged is empty and `needsSnapshot`, or fails (ADR 64).
  */
 import type {
-  Appointment,
-  HardState,
   OlderLog,
-  Proposal,
   ProposalReader,
   StateImage,
   StateReceiver,
-} from '@quorate/consensus'
-import {
-  asError,
-  type Done,
-  LogError,
-  LogPlaces,
-  type Recovery,
-  snapshotName,
-  storeFailed,
-  versionDirectory,
-} from '@quorate/log'
-import { truncateLogTail, whenDiskIdle } from '@quorate/log/internal'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { type Complete, codeProbe, isSimulated, type Lineage } from '@quorate/protocol/internal'
-import { Tree } from '@quorate/tree'
+} from '@quorate/consensus/engine/engine-ports'
+import type { HardState } from '@quorate/consensus/engine/hard-state'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { snapshotName, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Done } from '@quorate/log/disk/disk'
+import { asError, LogError } from '@quorate/log/log-error'
+import type { Recovery } from '@quorate/log/recovery/recovery'
+import { storeFailed } from '@quorate/log/recovery/stored/open-store'
+import { LogPlaces } from '@quorate/log/txn-log/log-places'
+import { whenDiskIdle } from '@quorate/log/disk/background'
+import { truncateLogTail } from '@quorate/log/txn-log/truncate-log'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Complete } from '@quorate/protocol/complete'
+import type { Lineage } from '@quorate/protocol/peer/lineage'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
+import { Tree } from '@quorate/tree/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { SaveState, SnapshotSource } from './periodic-snapshots.ts'

@@ -6,18 +6,20 @@
  * 2. The state in memory is not durable and must never be reported as durable. The server neither votes nor counts towards a quorum.
  * 3. The history cannot be truncated, because it keeps nothing to rebuild the tree from. The server asks the leader for a snapshot instead.
  */
-import type {
-  Appointment,
-  HardState,
-  Proposal,
-  ProposalReader,
-  StateReceiver,
-} from '@quorate/consensus'
-import { asError, recover, StateSpool, versionDirectory } from '@quorate/log'
-import { readDurableMark } from '@quorate/log/internal'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated, type Lineage } from '@quorate/protocol/internal'
-import { Tree } from '@quorate/tree'
+import type { ProposalReader, StateReceiver } from '@quorate/consensus/engine/engine-ports'
+import type { HardState } from '@quorate/consensus/engine/hard-state'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { asError } from '@quorate/log/log-error'
+import { recover } from '@quorate/log/recovery/recovery'
+import { StateSpool } from '@quorate/log/transfer/state-spool'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Lineage } from '@quorate/protocol/peer/lineage'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
+import { Tree } from '@quorate/tree/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { DiskHistoryOptions } from './disk-history-options.ts'

@@ -1,8 +1,9 @@
 /** Reads a member's log as `openHistoryLog` does, in the disk's background. A log that cannot be opened ends at once. */
-import type { OlderLog, ProposalReader } from '@quorate/consensus'
-import type { Disk, Reply } from '@quorate/log'
-import { FetchedDisk, whenRead } from '@quorate/log/internal'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import type { OlderLog, ProposalReader } from '@quorate/consensus/engine/engine-ports'
+import type { Disk, Reply } from '@quorate/log/disk/disk'
+import { FetchedDisk, whenRead } from '@quorate/log/disk/fetched-disk'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type HistoryLogOptions,
   type HistoryLogReader,

@@ -9,10 +9,10 @@ import {
   type HardState,
   hardStateFileName,
   parseHardState,
-} from '@quorate/consensus'
-import type { Disk, Done } from '@quorate/log'
-import { readHead } from '@quorate/log/internal'
-import { assertInvariant } from '@quorate/protocol'
+} from '@quorate/consensus/engine/hard-state'
+import type { Disk, Done } from '@quorate/log/disk/disk'
+import { readHead } from '@quorate/log/disk/read-file'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Spare, SpareFiles } from './spare-files.ts'
 
 /** Longer than any valid file. */

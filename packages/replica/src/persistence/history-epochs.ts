@@ -9,8 +9,11 @@
  * currentEpoch that it has. Apache ZooKeeper uses currentEpoch.tmp, or refuses to start (ZOOKEEPER-1653, 4269). Quorate ignores the tmp
  * file, because its epoch was never acknowledged and the file may be torn.
  */
-import { type Disk, type EpochName, LogError, readEpoch } from '@quorate/log'
-import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
+import type { Disk } from '@quorate/log/disk/disk'
+import { type EpochName, readEpoch } from '@quorate/log/disk/epoch-files'
+import { LogError } from '@quorate/log/log-error'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { SpareFiles } from './spare-files.ts'
 
 const names: readonly EpochName[] = ['acceptedEpoch', 'currentEpoch']

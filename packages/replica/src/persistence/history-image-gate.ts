@@ -4,11 +4,16 @@
  * A caller that is waiting when the tree is replaced gets an image of the new tree. An image that is open at that time stays readable,
  * because the old tree no longer changes.
  */
-import type { Appointment, StateImage } from '@quorate/consensus'
-import { StateTail } from '@quorate/log'
-import { assertInvariant, type JuteWriter, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
-import type { DigestHalves, OutcomeImage, SnapshotImage, Tree } from '@quorate/tree'
+import type { StateImage } from '@quorate/consensus/engine/engine-ports'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { StateTail } from '@quorate/log/transfer/state-tail'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
+import type { OutcomeImage } from '@quorate/tree/outcomes/outcome-walk'
+import type { DigestHalves, SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 
 /** An image that can be written to a snapshot file or sent to a learner. */
 export type GatedImage = SnapshotImage & StateImage

@@ -1,14 +1,12 @@
 /** Runs the loads of a member's history in slices, one at a time, and reports their progress to the caller. */
-import {
-  type Disk,
-  loadInSlices,
-  type LoadPacing,
-  type PausedLoad,
-  readSnapshotInSlices,
-} from '@quorate/log'
-import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
-import { Tree, type TreeOptions } from '@quorate/tree'
+import type { Disk } from '@quorate/log/disk/disk'
+import { loadInSlices, type LoadPacing, type PausedLoad } from '@quorate/log/recovery/sliced-load'
+import { readSnapshotInSlices } from '@quorate/log/snapshot/snapshot-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
+import { Tree, type TreeOptions } from '@quorate/tree/tree'
 
 export interface HistoryLoadOptions extends LoadPacing {
   readonly platform: Platform

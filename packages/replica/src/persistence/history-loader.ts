@@ -1,8 +1,8 @@
 /** The target of a recovery: builds a new tree, and keeps the newest of the replayed transactions. */
-import type { RecoveryTarget } from '@quorate/log'
-import type { Proposal } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
-import { Tree, type TreeOptions } from '@quorate/tree'
+import type { RecoveryTarget } from '@quorate/log/recovery/recovery'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { Tree, type TreeOptions } from '@quorate/tree/tree'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { ObservedReplay } from './observed-replay.ts'
 import { RecentProposals } from './recent-proposals.ts'

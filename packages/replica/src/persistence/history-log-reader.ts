@@ -5,21 +5,19 @@
  * 2. The log alone does not show where an epoch ends. A snapshot whose zxid is not in the log indicates a possible gap.
  * 3. The reader stops at the last transaction that was durable when it was opened, and ignores anything written after it.
  */
-import type { ProposalReader } from '@quorate/consensus'
-import {
-  type Disk,
-  fileSize,
-  isPlausibleSnapshot,
-  isSuccessor,
-  listLogs,
-  listSnapshots,
-  LogFileReader,
-  type LogPlaces,
-  TxnLogReader,
-} from '@quorate/log'
-import { indexAt } from '@quorate/log/internal'
-import { counterOf, type Platform, type Zxid } from '@quorate/protocol'
-import { codeProbe, ifReadable } from '@quorate/protocol/internal'
+import type { ProposalReader } from '@quorate/consensus/engine/engine-ports'
+import { fileSize, listLogs, listSnapshots } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { isPlausibleSnapshot } from '@quorate/log/snapshot/snapshot-reader'
+import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
+import { isSuccessor } from '@quorate/log/txn-log/log-format'
+import type { LogPlaces } from '@quorate/log/txn-log/log-places'
+import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
+import { indexAt } from '@quorate/log/directory/inventory'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
 export interface HistoryLogOptions {
   readonly disk: Disk

@@ -4,17 +4,15 @@
  * 1. One fsync or one task is in flight at a time, and waiting fsyncs go first.
  * 2. Neither starts before the memberships that this server has accepted are durable (ADR 18).
  */
-import type { Proposal } from '@quorate/consensus'
-import {
-  asError,
-  isSuccessor,
-  LogError,
-  type LogPlaces,
-  TxnLog,
-  versionDirectory,
-} from '@quorate/log'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { asError, LogError } from '@quorate/log/log-error'
+import { isSuccessor } from '@quorate/log/txn-log/log-format'
+import type { LogPlaces } from '@quorate/log/txn-log/log-places'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 
 export interface HistoryLogOwner {

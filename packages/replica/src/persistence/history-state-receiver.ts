@@ -1,14 +1,11 @@
 /** Receives a snapshot from the leader. See StateSpool for the temporary file, and received-state.ts for the installation. */
-import type { StateReceiver } from '@quorate/consensus'
-import {
-  LogError,
-  snapshotWriterDefaults,
-  StateSpool,
-  type StateSpoolOptions,
-  versionDirectory,
-} from '@quorate/log'
-import { assertInvariant } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import type { StateReceiver } from '@quorate/consensus/engine/engine-ports'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { LogError } from '@quorate/log/log-error'
+import { snapshotWriterDefaults } from '@quorate/log/snapshot/snapshot-writer'
+import { StateSpool, type StateSpoolOptions } from '@quorate/log/transfer/state-spool'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 
 /** One stream in one format. */

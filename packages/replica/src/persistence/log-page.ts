@@ -1,13 +1,11 @@
 /** Reads committed transactions from a replica's log in pages, for the archive of scheduled backups. */
-import type { ProposalReader } from '@quorate/consensus'
-import {
-  type FetchedDisk,
-  frameLength,
-  txnZxid,
-  whenRead,
-  writeRecord,
-} from '@quorate/log/internal'
-import { counterOf, JuteWriter, type Platform, readUint32, type Zxid } from '@quorate/protocol'
+import type { ProposalReader } from '@quorate/consensus/engine/engine-ports'
+import { type FetchedDisk, whenRead } from '@quorate/log/disk/fetched-disk'
+import { frameLength, txnZxid, writeRecord } from '@quorate/log/txn-log/log-format'
+import { readUint32 } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type HistoryLogOptions,
   indexHistoryLog,

@@ -1,6 +1,12 @@
 /** What a replica needs of its history, wherever that is kept. */
-import type { Appointment, HardStateStore, LogStore, SnapshotStore } from '@quorate/consensus'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+import type {
+  HardStateStore,
+  LogStore,
+  SnapshotStore,
+} from '@quorate/consensus/engine/engine-ports'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { GatedImage } from './history-image-gate.ts'
 import type { SnapshotSource } from './periodic-snapshots.ts'

@@ -1,14 +1,11 @@
 /** Keeps the tree in memory, and loads it from the newest snapshot and the log. */
-import {
-  type Done,
-  migrateToMemory,
-  recover,
-  SnapshotWriter,
-  truncateLog,
-  writeSnapshot,
-} from '@quorate/log'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import type { Done } from '@quorate/log/disk/disk'
+import { recover } from '@quorate/log/recovery/recovery'
+import { migrateToMemory } from '@quorate/log/recovery/stored/migrate-to-memory'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { truncateLog } from '@quorate/log/txn-log/truncate-log'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'

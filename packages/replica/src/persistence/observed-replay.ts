@@ -1,6 +1,6 @@
 /** Passes the transactions that one load replays to the history's observer. */
-import type { Proposal } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { HistoryObserver } from '../composition/server-driver.ts'
 
 export class ObservedReplay {

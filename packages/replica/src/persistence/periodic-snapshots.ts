@@ -5,10 +5,11 @@
  * 2. A snapshot holds only transactions that are durable in this server's log. A member applies what a quorum of other servers has
  *    logged; after a power failure its own log could otherwise have a gap before the snapshot, which a learner might then be sent.
  */
-import type { Appointment } from '@quorate/consensus'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
-import type { SnapshotImage } from '@quorate/tree'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import type { ServerDriver } from '../composition/server-driver.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { type Replayed, SnapshotSchedule } from './snapshot-schedule.ts'

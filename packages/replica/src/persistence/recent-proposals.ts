@@ -1,6 +1,6 @@
-import type { Proposal } from '@quorate/consensus'
-import { isSuccessor } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { isSuccessor } from '@quorate/log/txn-log/log-format'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** The same amount that a leader keeps for learners that reconnect. */
 const recentBytesDefault = 33_554_432

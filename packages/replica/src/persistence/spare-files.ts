@@ -5,11 +5,14 @@
  * 2. A spare is used only if this instance has fsynced it, and if it still has the right contents.
  * 3. No existing file is written to, because it may have another hard link.
  */
-import type { Appointment } from '@quorate/consensus'
-import { closing, type Done, inSteps, type Step, writeFileAtomically } from '@quorate/log'
-import { callBlocking, CallsInFlight, inBackground, readHead } from '@quorate/log/internal'
-import { utf8Encode } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { Done } from '@quorate/log/disk/disk'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { closing, inSteps, type Step } from '@quorate/log/disk/steps'
+import { callBlocking, CallsInFlight, inBackground } from '@quorate/log/disk/background'
+import { readHead } from '@quorate/log/disk/read-file'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 
 type Options = Pick<DiskHistoryOptions, 'disk' | 'backgroundDisk' | 'after'>

@@ -2,7 +2,7 @@
  * An in-memory disk with a single file, stored in chunks. It buffers a snapshot from the leader while the real disk is full. It grows to
  * the size of the snapshot, and is released once the snapshot is loaded.
  */
-import type { Disk, DiskFile, Done } from '@quorate/log'
+import type { Disk, DiskFile, Done } from '@quorate/log/disk/disk'
 
 const chunkBytes = 1_048_576
 

@@ -1,6 +1,7 @@
 /** Answers auth packets and SASL tokens, and closes the connection of a client that has been refused. */
-import type { LogCode } from '@quorate/consensus'
-import { ErrorCode, OpCode } from '@quorate/protocol'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Frame } from '../front/request-view.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { SaslReply } from '../connection/outstanding-requests.ts'

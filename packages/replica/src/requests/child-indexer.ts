@@ -5,8 +5,11 @@
  * 1. Only a client that may list a node causes its index to be built.
  * 2. Arriving requests have their own slice, so a small index does not wait for a large one.
  */
-import { OpCode, readInt32 } from '@quorate/protocol'
-import { absent, type Identity, type Tree } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import type { Identity } from '@quorate/tree/acl/identity'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { RequestView } from '../front/request-view.ts'
 import { groupNames } from './children-page-reply.ts'

@@ -1,14 +1,12 @@
 /** The reply to getChildrenPage. */
-import {
-  childrenPageNamesMax,
-  ErrorCode,
-  type JuteReader,
-  type JuteWriter,
-  statLength,
-  utf8Decode,
-  writeInt32,
-} from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { childrenPageNamesMax } from '@quorate/protocol/client/large-tree-records'
+import { statLength } from '@quorate/protocol/client/stat'
+import { writeInt32 } from '@quorate/protocol/jute/bytes'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { Tree } from '@quorate/tree/tree'
 
 /** A page ends with the name that takes it past this size. */
 export const childrenPageBytesMax: number = 512 * 1024

@@ -6,22 +6,18 @@
  * 2. A proof omits sequence numbers. While the parent exists, a number is revealed only to a client that may list it or create in it.
  * 3. The result of a reconfiguration is revealed to a client that may read or change the configuration.
  */
-import {
-  bytesEqual,
-  createdPathsProof,
-  JuteReader,
-  multiResponse,
-  Perms,
-  readInt32,
-  slash,
-  statLength,
-  utf8Decode,
-  utf8Encode,
-  withoutSequenceNumber,
-  type Zxid,
-} from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
-import { absent, type Tree } from '@quorate/tree'
+import { Perms } from '@quorate/protocol/client/acl'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { createdPathsProof, withoutSequenceNumber } from '@quorate/protocol/client/outcome-records'
+import { slash } from '@quorate/protocol/client/path'
+import { statLength } from '@quorate/protocol/client/stat'
+import { bytesEqual, readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 
 /** Bounds the work of one query, whose lookups may block on the store. Beyond it, results that need a lookup stay hidden. */
 const lookupsMax = 1_024

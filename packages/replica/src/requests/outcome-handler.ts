@@ -7,18 +7,21 @@
  * 2. A client asks about an ended session through another session, and proves ownership with the ended session's password.
  * 3. Unless passwords are secret, a result that the querying client may not see is reported as unknown; see `outcome-access.ts`.
  */
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
   type EndedSession,
-  ErrorCode,
-  JuteReader,
   type OutcomeAnswer,
-  type OutcomesRequest,
   outcomesRequest,
+  type OutcomesRequest,
   outcomesResponse,
   OutcomeState,
-  type SessionId,
-} from '@quorate/protocol'
-import { isAllowed, isSuper, type Outcome, outcomeBytesMax, type Tree } from '@quorate/tree'
+} from '@quorate/protocol/client/outcome-records'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { isSuper } from '@quorate/tree/acl/identity'
+import { type Outcome, outcomeBytesMax } from '@quorate/tree/outcomes/outcome-table'
+import type { Tree } from '@quorate/tree/tree'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import { unlessMalformed } from '../malformed-record.ts'
 import type { ReplicaOptions } from '../replica-options.ts'

@@ -4,17 +4,16 @@
  *
  * A reply is planned and measured before it is built, so one that is too long takes no memory, and any other takes one buffer.
  */
-import {
-  ChildFilter,
-  ErrorCode,
-  type JuteReader,
-  type JuteWriter,
-  OpCode,
-  statLength,
-  writeMultiHeader,
-} from '@quorate/protocol'
-import { absent, type Tree } from '@quorate/tree'
-import { nextOperation } from '@quorate/tree/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { ChildFilter } from '@quorate/protocol/client/keeper-records'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { statLength } from '@quorate/protocol/client/stat'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
+import { nextOperation } from '@quorate/tree/prepare/write-request'
 import {
   listedNames,
   mayBeUnlisted,

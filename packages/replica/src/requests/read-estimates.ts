@@ -1,6 +1,10 @@
 /** Estimates the reply and the work of a read from the current tree, up to its first malformed field. */
-import { childrenPageNamesMax, type JuteReader, OpCode, readInt32 } from '@quorate/protocol'
-import { absent, type Tree } from '@quorate/tree'
+import { childrenPageNamesMax } from '@quorate/protocol/client/large-tree-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { replyCost } from '../admission/costs.ts'
 import { RequestView } from '../front/request-view.ts'
 import { childrenPageBytesMax, visitsPerName } from './children-page-reply.ts'

@@ -2,28 +2,22 @@
  * Answers the requests that need no transaction from the local tree: reads, watches, whoAmI and ping. Each reply is written in the same
  * call. The order of the checks is observable and follows FinalRequestProcessor.
  */
-import {
-  aclList,
-  AddWatchMode,
-  ErrorCode,
-  getNodeTypeResponse,
-  JuteError,
-  type JuteReader,
-  JuteWriter,
-  OpCode,
-  Perms,
-  readInt32,
-  statLength,
-  WatcherType,
-  Xid,
-} from '@quorate/protocol'
-import { absent, isAgent, isAllowed, maskDigests, type Tree } from '@quorate/tree'
-import {
-  hasVerifiedLogin,
-  isBelowSystemRoot,
-  nodeTypeOf,
-  shownIdentities,
-} from '@quorate/tree/internal'
+import { aclList, Perms } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { getNodeTypeResponse } from '@quorate/protocol/client/node-type'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { statLength } from '@quorate/protocol/client/stat'
+import { AddWatchMode, WatcherType } from '@quorate/protocol/client/watch-event'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { isAllowed, maskDigests } from '@quorate/tree/acl/acl-check'
+import { hasVerifiedLogin, isAgent, shownIdentities } from '@quorate/tree/acl/identity'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
+import { nodeTypeOf } from '@quorate/tree/node-type'
+import { isBelowSystemRoot } from '@quorate/tree/store/node-digest'
 import type { Logins } from '../access/logins.ts'
 import { isAccessNode, isAccessPath } from '../access/stored-access.ts'
 import {

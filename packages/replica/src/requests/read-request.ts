@@ -1,5 +1,8 @@
 /** A read that a multiRead can contain, decoded into spans of the request's bytes. It can be reused, so decoding allocates nothing. */
-import { ChildFilter, JuteError, type JuteReader, OpCode } from '@quorate/protocol'
+import { ChildFilter } from '@quorate/protocol/client/keeper-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { operationOf } from '../front/operations.ts'
 
 export class ReadRequest {

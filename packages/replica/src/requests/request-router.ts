@@ -2,16 +2,13 @@
  * Dispatches a connection's requests in order, as reads, writes, syncs or authentication. A request that must not overtake a write of the
  * same connection is deferred until that write is answered.
  */
-import {
-  assertInvariant,
-  ErrorCode,
-  JuteError,
-  JuteReader,
-  OpCode,
-  readInt32,
-  Xid,
-} from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LoginDelays } from '../access/login-delays.ts'
 import type { Logins } from '../access/logins.ts'
 import type { Auditor } from '../audit/auditor.ts'

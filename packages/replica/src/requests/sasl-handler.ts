@@ -5,8 +5,10 @@
  * 2. A connection gains its `sasl` identity only when the mechanism reports completion, and the throttle has admitted the login.
  * 3. A stored user replaces the JAAS user of the same name, unless that is a superuser. It never becomes a superuser.
  */
-import { ErrorCode, type JuteReader, type SaslServer } from '@quorate/protocol'
-import { type Identity, superIdentity } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
+import { type Identity, superIdentity } from '@quorate/tree/acl/identity'
 import type { LoginDelays } from '../access/login-delays.ts'
 import type { Logins } from '../access/logins.ts'
 import { userIdentity } from '../access/access-policy.ts'

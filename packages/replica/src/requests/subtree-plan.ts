@@ -9,17 +9,19 @@
  * 4. A subtree that fits in one step is never split, unless it has a boundary. If planning that step blocks on the store for too long, the
  *    step is declined. The client then sends the multi itself, whose nodes are loaded without blocking.
  */
-import {
-  type DeleteSubtreeResponse,
-  ErrorCode,
-  JuteWriter,
-  OpCode,
-  Perms,
-  type Platform,
-  type SubtreeRefusal,
-  writeMultiHeader,
-} from '@quorate/protocol'
-import { absent, isUndeletable, type Tree } from '@quorate/tree'
+import { Perms } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type {
+  DeleteSubtreeResponse,
+  SubtreeRefusal,
+} from '@quorate/protocol/client/large-tree-records'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { isUndeletable } from '@quorate/tree/prepare/reserved-paths'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { blockingReadsPerTurnMax } from '../cold/cold-reads.ts'
 import { childrenByName, childrenFirst, type ChildrenOf } from './subtree-walk.ts'
 

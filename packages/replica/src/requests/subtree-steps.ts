@@ -1,12 +1,10 @@
 /** Turns a deleteSubtree request into an ordinary multi. Each request is one step of a recursive delete, and the client repeats it. */
-import {
-  assertInvariant,
-  deleteSubtreeResponse,
-  ErrorCode,
-  JuteError,
-  type JuteReader,
-} from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { deleteSubtreeResponse } from '@quorate/protocol/client/large-tree-records'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { planStep, type StepPlan, stepRefusalBody, type SubtreeOptions } from './subtree-plan.ts'
 

@@ -1,6 +1,7 @@
 /** Visits a subtree children first, which is an order in which its nodes can be deleted. It lists only as much as is visited. */
-import { assertInvariant } from '@quorate/protocol'
-import { absent, type NodeReader } from '@quorate/tree'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { NodeReader } from '@quorate/tree/store/node-reader'
+import { absent } from '@quorate/tree/store/node-store'
 
 /** Lists the children of a node lazily. */
 export type ChildrenOf = (node: number) => Iterable<number>

@@ -7,19 +7,21 @@
  * 2. Nothing is answered before its delivery, and the engine delivers only durable transactions.
  * 3. A transaction's bytes stay unchanged until the end of the event-loop iteration in which it was delivered.
  */
-import type { Proposal, ProposalSink, ReconfigurationRequest } from '@quorate/consensus'
-import {
-  assertInvariant,
-  ErrorCode,
-  type JuteReader,
-  JuteWriter,
-  OpCode,
-  type SessionId,
-  sessionIdOf,
-  txnType,
-  type Zxid,
-} from '@quorate/protocol'
-import type { Preparer, RequestContext, Tree } from '@quorate/tree'
+import type {
+  Proposal,
+  ProposalSink,
+  ReconfigurationRequest,
+} from '@quorate/consensus/engine/terms'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import { type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { Preparer } from '@quorate/tree/prepare/preparer'
+import type { RequestContext } from '@quorate/tree/prepare/request-context'
+import type { Tree } from '@quorate/tree/tree'
 import type { ColdReads } from '../cold/cold-reads.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { Queue } from '../collections/queue.ts'

@@ -2,9 +2,11 @@
  * The behaviour that differs between a leader, a learner and a read-only server: who manages sessions and how writes are handled.
  * Everything else (connections, reads, watches, counters) is shared, in {@link ClientService}.
  */
-import type { LeaderTerm, LogCode, Proposal } from '@quorate/consensus'
-import type { JuteReader, SessionId, Zxid } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import type { LeaderTerm, Proposal } from '@quorate/consensus/engine/terms'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import type { ColdReads } from '../cold/cold-reads.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'

@@ -6,7 +6,10 @@
  *
  * Compatibility: an Apache ZooKeeper server stops when its disk is full, and has to be restarted.
  */
-import { ErrorCode, type JuteReader, OpCode, type SessionId } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import type { OrderedRequest } from '../requests/write.ts'

@@ -8,29 +8,24 @@
  */
 import type {
   ForwardedRequest,
-  Learner,
   LeaderHost,
   LeaderTerm,
+  Learner,
   Proposal,
   ReconfigurationRequest,
-} from '@quorate/consensus'
-import { isUnconditionalClose } from '@quorate/consensus/internal'
-import {
-  assertInvariant,
-  ErrorCode,
-  JuteError,
-  JuteReader,
-  makeZxid,
-  OpCode,
-  reconfigRequest,
-  type ReconfigRequest,
-  type SessionId,
-  txnSession,
-  txnType,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
-import { isAgent, type Tree } from '@quorate/tree'
+} from '@quorate/consensus/engine/terms'
+import { isUnconditionalClose } from '@quorate/consensus/parts/peers/unconditional-close'
+import { reconfigRequest, type ReconfigRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
+import { isAgent } from '@quorate/tree/acl/identity'
+import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { claimOf, isControl } from '../group/claim-identity.ts'
 import { LeaderGate } from '../group/leader-gate.ts'

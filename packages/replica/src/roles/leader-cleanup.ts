@@ -1,6 +1,6 @@
 /** The deletions that a leader proposes by itself: ephemerals without a session, empty containers and expired TTL nodes. */
-import type { SessionId } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import { CleanableScan } from '../cold/cleanable-scan.ts'
 import { NodeCleaner } from './node-cleaner.ts'
 import type { ReplicaOptions } from '../replica-options.ts'

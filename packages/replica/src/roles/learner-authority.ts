@@ -12,27 +12,31 @@
  * 4. Once another server's fence is delivered, the session's later transactions may be the new owner's, whatever their cxid. None of them
  *    answers a request of the previous connection, which is closed instead (ADR 97).
  */
-import type { ForwardedRequest, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
-import { isTakeoverFence } from '@quorate/consensus/internal'
+import type {
+  ForwardedRequest,
+  LearnerHost,
+  LearnerTerm,
+  Proposal,
+} from '@quorate/consensus/engine/terms'
+import { isTakeoverFence } from '@quorate/consensus/parts/log/takeover-fence'
 import {
-  assertInvariant,
-  encode,
-  ErrorCode,
-  type JuteReader,
-  makeZxid,
-  OpCode,
   pathRecord,
   pathVersionRequest,
-  readInt32,
   reconfigRequest,
-  type SessionId,
-  txnSession,
-  txnType,
-  writeInt32,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe, isSimulated, markedXid } from '@quorate/protocol/internal'
-import { identitiesLength, RequestCheck, type Tree } from '@quorate/tree'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { markedXid } from '@quorate/protocol/client/xid-ranges'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
+import { identitiesLength } from '@quorate/tree/acl/identity'
+import { RequestCheck } from '@quorate/tree/prepare/request-check'
+import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { withClaim } from '../group/claim-identity.ts'
 import { LocalSessions } from '../sessions/local-sessions.ts'

@@ -8,8 +8,10 @@
  * 2. Deletions are limited to `containerMaxPerMinute`, also across passes. After a delay, at most one tick's worth is made up.
  * 3. A pass reads one page at a time, and finishes that page's deletions before it reads the next.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { absent, ttlOf, type Tree } from '@quorate/tree'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { ttlOf } from '@quorate/tree/store/node-owner'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { CleanableScan } from '../cold/cleanable-scan.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 

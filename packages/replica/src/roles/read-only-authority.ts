@@ -5,7 +5,10 @@
  * Compatibility: Apache ZooKeeper creates sessions in this mode only if localSessionsEnabled is also set, and otherwise answers a
  * ConnectRequest with a reply header that no client expects. In Quorate, `readonlymode.enabled` is enough.
  */
-import { ErrorCode, type JuteReader, OpCode, type SessionId } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { OrderedRequest } from '../requests/write.ts'
 import { isWrite } from '../front/operations.ts'

@@ -2,8 +2,11 @@
  * The shared behaviour of servers that cannot propose: a member without a quorum, and a standalone server whose disk is full. New
  * sessions are local, and end when the server can write again. The tree does not change in the meantime.
  */
-import { assertInvariant, ErrorCode, type JuteReader, type SessionId } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { LocalSessions } from '../sessions/local-sessions.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'

@@ -9,9 +9,9 @@
  * 5. A confirmation names no session, and a leader ignores those that it has expired. So one that arrives a whole timeout after the last
  *    confirmed activity proves nothing, and the connection is closed.
  */
-import type { LogCode } from '@quorate/consensus'
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { ClientLink } from '../driver-port.ts'
 
 /** A leader in an ensemble adds this to every session's timeout. It covers the delay on the client's link, and clock drift. */

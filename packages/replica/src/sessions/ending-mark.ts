@@ -2,8 +2,11 @@
  * Reads the sliced end of a large session, which only 0.7.0 writes (ADR 70): a createSession with the timeout 0 or −1 (the mark), multis
  * that delete its ephemerals (the slices), and then its closeSession. The session table carries the mark into snapshots and stores.
  */
-import { OpCode, readInt32, type SessionId, txnHeaderLength, txnType } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { txnHeaderLength, txnType } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 
 /** The timeouts of the marks of an expiry, and of a close that the client has requested. */
 export const endingTimeoutMs = 0

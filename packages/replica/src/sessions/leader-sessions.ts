@@ -10,10 +10,12 @@
  * Compatibility: an Apache ZooKeeper leader refuses a session at once, even if it has been deposed and does not know it yet. It does not
  * know the sessions that its successor created, so their clients lose live sessions. In Quorate a quorum confirms the leader first.
  */
-import type { LeaderTerm, Learner } from '@quorate/consensus'
-import { receiptSession } from '@quorate/consensus/internal'
-import { assertInvariant, OpCode, type SessionId } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import type { LeaderTerm, Learner } from '@quorate/consensus/engine/terms'
+import { receiptSession } from '@quorate/consensus/parts/liveness/touch-reports'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { ClientConnection } from '../connection/client-connection.ts'
 import { type OrderedRequest, serverWrite, type Write } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'

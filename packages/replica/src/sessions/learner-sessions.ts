@@ -6,11 +6,15 @@
  * 2. A session counts as active while this server leaves its input unread.
  * 3. The leader's receipts for the reports arrive in order, as revalidations of `receiptSession` (ADR 54).
  */
-import type { LearnerTerm } from '@quorate/consensus'
-import { receiptSession } from '@quorate/consensus/internal'
-import { assertInvariant, OpCode, readInt32, type SessionId, txnSession } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
-import type { Tree } from '@quorate/tree'
+import type { LearnerTerm } from '@quorate/consensus/engine/terms'
+import { receiptSession } from '@quorate/consensus/parts/liveness/touch-reports'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { txnSession } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
+import type { Tree } from '@quorate/tree/tree'
 import { Queue } from '../collections/queue.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { AuthorityHost, AuthorityParts } from '../roles/authority.ts'

@@ -2,8 +2,9 @@
  * The local sessions, which no transaction records. Only this server knows and expires them, and they end with its term unless their
  * connection is held. They are used with `localSessionsEnabled`, and for every session of a read-only server.
  */
-import { assertInvariant, type SessionId } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
 import { reportExpiry, SessionExpiry, type SessionExpiryHost } from './session-expiry.ts'

@@ -4,8 +4,9 @@
  * 1. A learner receives the answers about one session in the order in which it asked.
  * 2. A learner that sets `needsOrderedRevalidations` receives all of its answers in that order.
  */
-import type { Learner } from '@quorate/consensus'
-import { assertInvariant, type SessionId } from '@quorate/protocol'
+import type { Learner } from '@quorate/consensus/engine/terms'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { Queue } from '../collections/queue.ts'
 
 interface Answer {

@@ -1,5 +1,5 @@
 /** Reconnecting clients that wait for the leader to revalidate their session. The answers for one session arrive in order. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ClientConnection } from '../connection/client-connection.ts'
 
 export interface Revalidation {

@@ -1,14 +1,15 @@
 /** The checks that a leader makes of a write's session before it proposes the write. Each returns an ErrorCode. */
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import {
-  ErrorCode,
-  type JuteReader,
-  OpCode,
   type SessionId,
   sessionIdHigh,
   sessionIdLow,
   sessionIdOf,
-} from '@quorate/protocol'
-import { RequestCheck, type Tree } from '@quorate/tree'
+} from '@quorate/protocol/txn/zxid'
+import { RequestCheck } from '@quorate/tree/prepare/request-check'
+import type { Tree } from '@quorate/tree/tree'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { endedFenceCxid, type Write } from '../requests/write.ts'
 import type { LocalSessions } from './local-sessions.ts'

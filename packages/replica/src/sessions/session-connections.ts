@@ -1,5 +1,7 @@
 /** The current connection of each session on this server. */
-import { readInt32, type SessionId, txnSession } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { txnSession } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { TransientMap } from '../collections/transient-map.ts'
 import type { Session } from './session-tracker.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'

@@ -7,8 +7,9 @@
  *    follows the input.
  * 3. With a stored tree, a session ends only once its ephemerals are loaded. A heartbeat that arrives before then still counts.
  */
-import { assertInvariant, formatSessionId } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { ColdReads, Load } from '../cold/cold-reads.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
 import type { Session, SessionTracker } from './session-tracker.ts'

@@ -5,7 +5,8 @@
  * 1. No id starts with 0xff, which marks TTL nodes and other extended types.
  * 2. No id is 0 or the owner that marks containers. The counter never carries into the server's byte.
  */
-import { assertInvariant, firstSessionId, type SessionId, sessionIdHigh } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { firstSessionId, type SessionId, sessionIdHigh } from '@quorate/protocol/txn/zxid'
 
 /** The first byte of the ids of a server whose own id ends in 0xff. It is below 0x80, which 3.5.3 uses for TTL nodes. */
 const substitutePrefix = 0x7f

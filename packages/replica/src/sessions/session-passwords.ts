@@ -1,5 +1,6 @@
 /** The passwords of sessions. They are derived from the session ID, so that every server can check them without storing them. */
-import { secretBytesEqual, type SessionId, sessionPassword } from '@quorate/protocol'
+import { secretBytesEqual } from '@quorate/protocol/platform/secrets-equal'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 
 export interface SessionPasswords {
   /** Whether only the client of a session can know a password that is accepted for it. */

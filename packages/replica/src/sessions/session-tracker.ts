@@ -8,8 +8,9 @@
  *
  * Times are in milliseconds on a monotonic clock.
  */
-import { assertInvariant, type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import { TransientMap } from '../collections/transient-map.ts'
 
 /** A session id in two halves, as transactions carry it. */

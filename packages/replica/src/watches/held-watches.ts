@@ -7,7 +7,10 @@
  * 2. A client has to reconnect instead if events did not fit, or if new rules permit a watch that it could not restore. In that case, it
  *    was refused when it read again after its last reconnect, and an earlier connection may have been owed events.
  */
-import { EventType, JuteReader, JuteWriter, utf8Encode } from '@quorate/protocol'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { type AccessPolicy, Principal } from '../access/access-policy.ts'
 import { Right } from '../access/grant-tree.ts'
 import type { Frame } from '../front/request-view.ts'

@@ -5,8 +5,10 @@
  * 1. A client is owed an event only if the rules at the last zxid that it has seen hide it.
  * 2. A version that this server does not know is assumed to hide every event.
  */
-import { utf8Encode, type Zxid } from '@quorate/protocol'
-import { absent, type Tree } from '@quorate/tree'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { type AccessPolicy, noPolicy } from '../access/access-policy.ts'
 import { accessPath } from '../access/access-rules.ts'
 import type { Right } from '../access/grant-tree.ts'

@@ -7,8 +7,14 @@
  * 3. A missing node is reported to any client, because its ACL is gone and `exists` reveals the same.
  * 4. Compatibility: a one-time watch that lacked a grant at that zxid fires even without a later change; see `past-rules.ts`.
  */
-import { EventType, JuteError, type JuteReader, type Zxid } from '@quorate/protocol'
-import { absent, type PathObserver, type Tree, type WatchKind } from '@quorate/tree'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { PathObserver } from '@quorate/tree/apply/txn-applier'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
+import type { WatchKind } from '@quorate/tree/watches/watch-table'
 import { Right } from '../access/grant-tree.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { PastRules } from './past-rules.ts'

@@ -5,8 +5,12 @@
  * 1. An event is released only to an identity that could read the node when the event was withheld.
  * 2. Events beyond {@link withheldBytesMax} or after the deadline are dropped, like any other event that the client may not see.
  */
-import { type Acl, EventType, Perms, WatcherType } from '@quorate/protocol'
-import { type Identity, isAllowed, type Tree, type Watcher } from '@quorate/tree'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import type { Identity } from '@quorate/tree/acl/identity'
+import type { Tree } from '@quorate/tree/tree'
+import type { Watcher } from '@quorate/tree/watches/watch-table'
 import { lacksLoginFor } from '../access/unlisted-nodes.ts'
 
 /** How long after setWatches a client may take to authenticate. */

@@ -2,20 +2,20 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
+import { Perms } from '@quorate/protocol/client/acl'
 import {
-  Capability,
-  CreateMode,
-  digestId,
-  ErrorCode,
-  multiRequest,
-  OpCode,
   pathRecord,
   pathWatchRequest,
-  Perms,
   reconfigRequest,
-  utf8Encode,
-} from '@quorate/protocol'
-import { ipIdentity } from '@quorate/tree'
+} from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { ipIdentity } from '@quorate/tree/acl/identity'
 import { AccessPolicy, Principal } from '../../src/access/access-policy.ts'
 import {
   accessAcl,

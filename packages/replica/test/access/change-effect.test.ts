@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Identity, superIdentity } from '@quorate/tree'
+import { type Identity, superIdentity } from '@quorate/tree/acl/identity'
 import { AccessPolicy, userIdentity } from '../../src/access/access-policy.ts'
 import type { AccessRules } from '../../src/access/access-rules.ts'
 import { ChangeEffect, type Holding, patchOf } from '../../src/access/change-effect.ts'

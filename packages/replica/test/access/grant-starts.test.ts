@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { superIdentity } from '@quorate/tree'
+import { superIdentity } from '@quorate/tree/acl/identity'
 import { AccessPolicy, userIdentity } from '../../src/access/access-policy.ts'
 import {
   accessCountsMax,

@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  authPacket,
-  digestId,
-  ErrorCode,
-  OpCode,
-  pathWatchRequest,
-  utf8Encode,
-} from '@quorate/protocol'
+import { authPacket, pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { accessAcl } from '../../src/access/access-rules.ts'
 import { loginBurst, loginIntervalMs } from '../../src/access/login-throttle.ts'
 import { authenticate, create, type TestClient, TestReplica } from '../replica-fixture.ts'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { digestId } from '@quorate/protocol'
-import type { Grant, Password, User } from '@quorate/replica/internal'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import type { Grant, Password, User } from '../../src/access/access-rules.ts'
 
 export function password(name: string, text: string, untilMs?: number): Password {
   const saslKey = createHash('md5').update(`${name}:zk-sasl-md5:${text}`).digest('hex')

@@ -1,20 +1,15 @@
 /** The next request of a connection with requests in flight waits while the server has too many, or too large ones. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  Capability,
-  connectRequest,
-  createRequest,
-  encode,
-  ErrorCode,
-  JuteWriter,
-  OpCode,
-  outcomesRequest,
-  pathWatchRequest,
-  Perms,
-  type SessionId,
-  sessionPassword,
-} from '@quorate/protocol'
+import { Perms } from '@quorate/protocol/client/acl'
+import { createRequest, pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { Capability, connectRequest } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { outcomesRequest } from '@quorate/protocol/client/outcome-records'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import {
   authenticate,
   create,

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { digestId, ErrorCode, OpCode, pathWatchRequest, utf8Encode, Xid } from '@quorate/protocol'
+import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { formatLimits, type Limit, limitsPath, parseLimits } from '../../src/admission/limits.ts'
 import { accessesOf } from '../../src/front/request-view.ts'
 import {

@@ -1,7 +1,9 @@
 /** Pipelined writes beside a light client, through the whole front end and in virtual time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, OpCode, setDataRequest } from '@quorate/protocol'
+import { setDataRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { create, exists, type TestClient, TestReplica } from '../replica-fixture.ts'
 import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryDisk } from '@quorate/log'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
 import * as fc from 'fast-check'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { chunkStartOf } from '../../src/change-journal/chunk.ts'

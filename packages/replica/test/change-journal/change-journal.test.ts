@@ -1,18 +1,15 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { MemoryDisk } from '@quorate/log'
-import {
-  ChangeType,
-  decode,
-  makeZxid,
-  OpCode,
-  openAcl,
-  type SessionId,
-  stat,
-  type TxnBody,
-  utf8Encode,
-} from '@quorate/protocol'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { stat } from '@quorate/protocol/client/stat'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
 import { Prng } from '../../../simulator/src/prng.ts'
 import type { ChangeJournal } from '../../src/change-journal/change-journal.ts'
 import { DyingDisk, root, treeOf } from '../persistence/disk-history-fixture.ts'

@@ -1,24 +1,19 @@
 /** Random histories with the changes that they should leave in a journal, and a member's history that has a journal. */
 import assert from 'node:assert/strict'
-import type { Proposal } from '@quorate/consensus'
-import { type Disk, MemoryDisk } from '@quorate/log'
-import {
-  type Acl,
-  ChangeType,
-  encode,
-  makeZxid,
-  OpCode,
-  openAcl,
-  purePlatform,
-  type SessionId,
-  txn,
-  type TxnBody,
-  utf8Decode,
-  utf8Encode,
-  type Zxid,
-} from '@quorate/protocol'
-import type { DiskHistoryOptions } from '@quorate/replica'
-import { absent, type Tree } from '@quorate/tree'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import type { Disk } from '@quorate/log/disk/disk'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { type Acl, openAcl } from '@quorate/protocol/client/acl'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { DiskHistoryOptions } from '../../src/persistence/disk-history-options.ts'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { Prng } from '../../../simulator/src/prng.ts'
 import { ChangeJournal, type ChangeJournalParts } from '../../src/change-journal/change-journal.ts'
 import type { JournalPosition } from '../../src/change-journal/chunk.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform } from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { Tree } from '@quorate/tree/tree'
 import { CleanableScan } from '../../src/cold/cleanable-scan.ts'
 
 test('a tree in memory is scanned in pages, and new containers do not prolong the pass', (t) => {

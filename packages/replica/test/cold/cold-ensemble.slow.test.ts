@@ -1,7 +1,8 @@
 /** Three members that keep their trees in stores and cache nothing, while the reads of one store are held. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateMode, ErrorCode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { type MemberMachine, MemberWorld } from '../member/member-world.ts'
 import { exists, sendSetData, sendSync, setData } from '../replica-fixture.ts'
 import { createAll, HeldStore, numbered } from './held-store.ts'

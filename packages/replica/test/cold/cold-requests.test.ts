@@ -2,23 +2,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  type Codec,
   createRequest,
   createTtlRequest,
-  decode,
-  ErrorCode,
   getDataResponse,
-  JuteReader,
-  OpCode,
   pathVersionRequest,
   pathWatchRequest,
   setDataRequest,
   setWatchesRequest,
-  txnType,
-  utf8Encode,
-  writeMultiHeader,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { type Codec, decode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txnType } from '@quorate/protocol/txn/txn-records'
 import { blockingReadsPerTurnMax } from '../../src/cold/cold-reads.ts'
 import {
   create,

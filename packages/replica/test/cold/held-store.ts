@@ -1,8 +1,11 @@
 /** An in-memory store whose prefetches and writes a test can hold or fail, and a standalone server that starts on it with an empty cache. */
 import assert from 'node:assert/strict'
-import { createRequest, type CreateRequest, OpCode } from '@quorate/protocol'
-import type { ReplicaOptions } from '@quorate/replica'
-import { MemoryStoreDirectory, type StoreOperation, Tree } from '@quorate/tree'
+import { createRequest, type CreateRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { ReplicaOptions } from '../../src/replica-options.ts'
+import type { StoreOperation } from '@quorate/tree/stored/ports/memory-store'
+import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
+import { Tree } from '@quorate/tree/tree'
 import { checkedTreeOptions } from '../../../tree/test/test-storage.ts'
 import { createDefaults, joined, type TestClient, TestReplica } from '../replica-fixture.ts'
 

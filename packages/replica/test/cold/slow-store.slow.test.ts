@@ -1,7 +1,7 @@
 /** Three members, one of whose stores completes no write, while a heavy writer and a light one share a server. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { type MemberMachine, MemberWorld } from '../member/member-world.ts'
 import { exists, sendSetData, setData } from '../replica-fixture.ts'
 import { createAll, HeldStore, numbered } from './held-store.ts'

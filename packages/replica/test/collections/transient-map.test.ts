@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TransientMap } from '@quorate/replica'
+import { TransientMap } from '../../src/collections/transient-map.ts'
 import * as fc from 'fast-check'
 
 test('a transient map is a map in which a value can only delete itself', () => {

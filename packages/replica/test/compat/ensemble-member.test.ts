@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EnsembleMember } from '@quorate/replica'
+import { EnsembleMember } from '../../src/compat/ensemble-member.ts'
 import { awaitAgreement, MemberWorld, write } from '../member/member-world.ts'
 
 test('deprecated EnsembleMembers elect a leader, replicate writes and report their state', () => {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, type Zxid } from '@quorate/protocol'
-import { Replica, type ReplicaDriver } from '@quorate/replica'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { ReplicaDriver } from '../../src/compat/driver-history.ts'
+import { Replica } from '../../src/compat/replica.ts'
 import { freshTree } from '../../../tree/test/tree-fixture.ts'
 import { type ClientWorld, create, TestClient, testOptions } from '../replica-fixture.ts'
 

@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type EngineError, memberHardState } from '@quorate/consensus'
-import { MemoryDisk } from '@quorate/log'
-import { OpCode, purePlatform, setDataRequest } from '@quorate/protocol'
-import {
-  type GroupMode,
-  type GroupService,
-  replicaDefaults,
-  type ServerDriver,
-  ServerReplica,
-} from '@quorate/replica'
-import type { SnapshotImage, TreeError } from '@quorate/tree'
+import type { EngineError } from '@quorate/consensus/engine/engine-error'
+import { memberHardState } from '@quorate/consensus/engine/hard-state'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { setDataRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { ServerDriver } from '../../src/composition/server-driver.ts'
+import { ServerReplica } from '../../src/composition/server-replica.ts'
+import type { GroupMode } from '../../src/group/group-mode.ts'
+import type { GroupService } from '../../src/group/group-service.ts'
+import { replicaDefaults } from '../../src/replica-options.ts'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { TreeError } from '@quorate/tree/tree-error'
 import { testGroupMode } from '../group/test-group-mode.ts'
 import { folder, root, started } from '../persistence/disk-history-fixture.ts'
 import { type ClientWorld, TestClient } from '../replica-fixture.ts'

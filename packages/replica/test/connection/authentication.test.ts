@@ -1,23 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   authPacket,
-  CreateMode,
-  decode,
-  digestId,
-  ErrorCode,
-  multiRequest,
-  multiResponse,
-  openAcl,
-  OpCode,
   pathWatchRequest,
-  Perms,
   saslToken,
-  utf8Encode,
   whoAmIResponse,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
   authenticate,
   create,

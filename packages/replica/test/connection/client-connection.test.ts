@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform, type SessionId } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { ClientConnection, type ConnectionHost } from '../../src/connection/client-connection.ts'
 import { ReplyBuffers } from '../../src/front/reply-buffers.ts'
 import type { ClientLink } from '../../src/driver-port.ts'

@@ -1,7 +1,11 @@
 /** Bytes that no client should send: they end their own connection at most, and never the server. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { connectRequest, encode, ErrorCode, OpCode, type SessionId } from '@quorate/protocol'
+import { connectRequest } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import * as fc from 'fast-check'
 import { create, createFrame, exists, joined, noRecord, TestReplica } from '../replica-fixture.ts'
 

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   addWatchRequest,
-  Capability,
-  type Codec,
-  ErrorCode,
-  multiRequest,
-  OpCode,
   pathWatchRequest,
   setDataRequest,
-} from '@quorate/protocol'
-import type { ReplicaOptions } from '@quorate/replica'
+} from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Codec } from '@quorate/protocol/jute/codec'
+import type { ReplicaOptions } from '../../src/replica-options.ts'
 import {
   create,
   createFrame,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { InvariantError, OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { InvariantError } from '@quorate/protocol/platform/invariant'
 import { OutstandingRequests } from '../../src/connection/outstanding-requests.ts'
 import { ReplyAccount } from '../../src/front/reply-account.ts'
 

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { authPacket, ErrorCode, multiRequest, OpCode, Perms, utf8Encode } from '@quorate/protocol'
+import { Perms } from '@quorate/protocol/client/acl'
+import { authPacket } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { create, sendCreate, TestReplica } from '../replica-fixture.ts'
 
 const creators = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]

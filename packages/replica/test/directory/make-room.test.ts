@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryDisk } from '@quorate/log'
-import { withSizes } from '@quorate/log/internal'
-import { DataDirectory, type DirectoryPort, makeRoom, runTask } from '@quorate/replica/internal'
-import { DiskHistory } from '@quorate/replica'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { withSizes } from '@quorate/log/directory/inventory'
+import { DataDirectory, type DirectoryPort } from '../../src/directory/data-directory.ts'
+import { runTask } from '../../src/directory/disk-task.ts'
+import { makeRoom } from '../../src/directory/make-room.ts'
+import { DiskHistory } from '../../src/persistence/disk-history.ts'
 import { historyOptions } from '../persistence/disk-history-fixture.ts'
 
 /** Two replicas with four snapshots each. The second has a file for an undo. Each file has 10 bytes. */

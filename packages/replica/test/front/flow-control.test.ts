@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { InvariantError } from '@quorate/protocol'
+import { InvariantError } from '@quorate/protocol/platform/invariant'
 import { FlowControl, type InputPhase } from '../../src/front/flow-control.ts'
 
 const request = Uint8Array.of(1, 2, 3)

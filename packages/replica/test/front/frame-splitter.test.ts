@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteWriter } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import * as fc from 'fast-check'
 import { untilCollected } from '../../../../harness/garbage.ts'
 import { FrameSplitter } from '../../src/front/frame-splitter.ts'

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  decode,
-  ErrorCode,
   getChildrenResponse,
   getDataResponse,
-  multiRequest,
-  OpCode,
   pathWatchRequest,
   setDataRequest,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import {
   authenticate,
   create,

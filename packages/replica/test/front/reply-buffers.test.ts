@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteWriter, purePlatform } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import { ReplyBuffers } from '../../src/front/reply-buffers.ts'
 
 test('replies that outgrow their buffers stay intact, and the buffers are reused', () => {

@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  decode,
-  getDataResponse,
-  OpCode,
-  pathWatchRequest,
-  utf8Decode,
-  utf8Encode,
-} from '@quorate/protocol'
+import { getDataResponse, pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { thresholdDefaults } from '../../src/front/thresholds.ts'
 import { create, TestReplica } from '../replica-fixture.ts'
 

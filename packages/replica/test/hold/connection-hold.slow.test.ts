@@ -1,20 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
-import {
-  addWatchRequest,
-  Capability,
-  type Codec,
-  CreateMode,
-  decode,
-  ErrorCode,
-  EventType,
-  OpCode,
-  pathRecord,
-  sessionPassword,
-  Xid,
-} from '@quorate/protocol'
-import type { AuditEvent } from '@quorate/replica'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import { addWatchRequest, pathRecord } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { type Codec, decode } from '@quorate/protocol/jute/codec'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
+import type { AuditEvent } from '../../src/audit/audit-event.ts'
 import { type MemberMachine, MemberWorld, type MemberWorldOptions } from '../member/member-world.ts'
 import {
   create,

@@ -1,17 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  Capability,
-  CreateMode,
-  ErrorCode,
-  makeZxid,
-  multiRequest,
-  OpCode,
-  txnType,
-  Xid,
-} from '@quorate/protocol'
-import type { AuditEvent } from '@quorate/replica'
-import { agentIdentity } from '@quorate/tree'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
+import type { AuditEvent } from '../../src/audit/audit-event.ts'
+import { agentIdentity } from '@quorate/tree/acl/identity'
 import { openLane, testGroupMode } from '../group/test-group-mode.ts'
 import {
   create,

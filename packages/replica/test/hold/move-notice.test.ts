@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Capability, decode, moveNotice, Xid } from '@quorate/protocol'
+import { Capability, moveNotice } from '@quorate/protocol/client/connect-records'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import { MemberWorld } from '../member/member-world.ts'
 
 test('a held connection is not idle, and gets its move notice when it resumes', () => {

@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  Capability,
-  digestId,
-  encode,
-  ErrorCode,
-  OpCode,
-  readInt32,
-  replyHeader,
-} from '@quorate/protocol'
+import { Capability, replyHeader } from '@quorate/protocol/client/connect-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { encode } from '@quorate/protocol/jute/codec'
 import { formatLimits, limitsPath } from '../../src/admission/limits.ts'
 import { substituteErrors } from '../../src/keeper/clickhouse-errors.ts'
 import {

@@ -1,16 +1,14 @@
 /** What a server offers: with the setting off, in each mode, and under each kind of leader. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
-import {
-  Capability,
-  decode,
-  ErrorCode,
-  getDataResponse,
-  multiRequest,
-  OpCode,
-  utf8Encode,
-} from '@quorate/protocol'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import { getDataResponse } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { MemberWorld } from '../member/member-world.ts'
 import { create, exists, joined, TestReplica } from '../replica-fixture.ts'
 import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'

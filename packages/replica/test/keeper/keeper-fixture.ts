@@ -1,28 +1,29 @@
 /** Keeper's requests, and a small tree to try them on. */
 import assert from 'node:assert/strict'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
-  type Codec,
-  decode,
-  errorName,
-  filteredListRequest,
   getChildrenResponse,
   getDataResponse,
-  JuteReader,
-  JuteWriter,
+  pathWatchRequest,
+} from '@quorate/protocol/client/client-records'
+import { errorName } from '@quorate/protocol/client/error-code'
+import {
+  filteredListRequest,
   listWithDataRequest,
+  pathLimitRequest,
+} from '@quorate/protocol/client/keeper-records'
+import {
   type MultiOp,
   multiRequest,
   multiResponse,
-  OpCode,
-  openAcl,
-  pathLimitRequest,
-  pathWatchRequest,
-  Perms,
-  utf8Encode,
   writeMultiHeader,
-} from '@quorate/protocol'
-import type { ReplicaOptions } from '@quorate/replica'
+} from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type Codec, decode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { ReplicaOptions } from '../../src/replica-options.ts'
 import { coldServer } from '../cold/held-store.ts'
 import {
   create,

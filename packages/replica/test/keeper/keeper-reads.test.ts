@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import {
-  Capability,
-  decode,
-  ErrorCode,
-  EventType,
-  getChildren2Response,
-  JuteReader,
-  listWithDataResponse,
-  OpCode,
-  stat,
-  utf8Decode,
-} from '@quorate/protocol'
+import { getChildren2Response } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { listWithDataResponse } from '@quorate/protocol/client/keeper-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { stat } from '@quorate/protocol/client/stat'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { decode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { coldServer, createAll, numbered } from '../cold/held-store.ts'
 import {
   create,

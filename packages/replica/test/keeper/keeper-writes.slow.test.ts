@@ -1,19 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import {
-  decode,
-  ErrorCode,
-  EventType,
-  type MultiOp,
-  multiRequest,
-  OpCode,
-  pathRecord,
-  stat,
-  txn,
-  txnHeaderLength,
-  utf8Encode,
-} from '@quorate/protocol'
-import type { AuditEvent } from '@quorate/replica'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { stat } from '@quorate/protocol/client/stat'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txn, txnHeaderLength } from '@quorate/protocol/txn/txn-records'
+import type { AuditEvent } from '../../src/audit/audit-event.ts'
 import * as fc from 'fast-check'
 import { freshTree } from '../../../tree/test/tree-fixture.ts'
 import { createAll, numbered } from '../cold/held-store.ts'

@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  ErrorCode,
-  type MultiOp,
-  multiRequest,
-  OpCode,
-  openAcl,
-  writeInt32,
-} from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { writeInt32 } from '@quorate/protocol/jute/bytes'
 import * as fc from 'fast-check'
 import { batchBytesMax, batchOperationsMax, LongRequests } from '../../src/keeper/long-requests.ts'
 import { create, createFrame, exists, joined, type TestClient } from '../replica-fixture.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { listLogs, listSnapshots } from '@quorate/log'
+import { listLogs, listSnapshots } from '@quorate/log/disk/data-directories'
 import type { MemberHistory } from '../../src/persistence/member-history.ts'
 import { stateOf } from '../persistence/disk-history-fixture.ts'
 import {

@@ -1,22 +1,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TxnLogReader } from '@quorate/log'
+import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
 import {
-  Capability,
-  type Codec,
-  CreateMode,
-  decode,
-  ErrorCode,
   getDataResponse,
-  juteMaxBufferDefault,
-  multiRequest,
-  OpCode,
   pathRecord,
   pathWatchRequest,
   reconfigRequest,
-  sessionPassword,
-  utf8Encode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type Codec, decode } from '@quorate/protocol/jute/codec'
+import { juteMaxBufferDefault } from '@quorate/protocol/jute/jute-reader'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
 import { holdSyncs } from '../persistence/disk-history-fixture.ts'
 import { closeSession, create, createDefaults, exists, sendCreate } from '../replica-fixture.ts'

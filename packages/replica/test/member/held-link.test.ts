@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  ErrorCode,
-  OpCode,
   pathWatchRequest,
   reconfigRequest,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
 import { create, exists, type TestClient } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusName, consensusNames } from '@quorate/consensus'
-import { digestId, OpCode, setDataRequest, utf8Encode } from '@quorate/protocol'
+import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
+import { setDataRequest } from '@quorate/protocol/client/client-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
   type AccessMode,
   accessPath,

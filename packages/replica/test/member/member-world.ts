@@ -1,17 +1,19 @@
 /** Real members of an ensemble on the simulator's hosts, network and disks. There are no faults but those that a test injects. */
-import { type ConsensusName, parseMembership, zabDefaults } from '@quorate/consensus'
-import { rethrow } from '@quorate/log'
-import { type ConnectRequest, purePlatform } from '@quorate/protocol'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import { zabDefaults } from '@quorate/consensus/zab/zab-ports'
+import { rethrow } from '@quorate/log/disk/steps'
+import type { ConnectRequest } from '@quorate/protocol/client/connect-records'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { EnsembleMemberOptions, MemberDriver } from '../../src/compat/ensemble-member.ts'
+import { ServerReplica } from '../../src/composition/server-replica.ts'
+import type { ReplicaReport } from '../../src/driver-port.ts'
+import type { StoreOptions } from '../../src/persistence/stored/store-options.ts'
+import { replicaDefaults, type ReplicaOptions } from '../../src/replica-options.ts'
 import {
-  type EnsembleMemberOptions,
-  type MemberDriver,
-  replicaDefaults,
-  type ReplicaOptions,
-  type ReplicaReport,
-  ServerReplica,
-  type StoreOptions,
-} from '@quorate/replica'
-import { MemoryStoreDirectory, type MemoryStoreOptions } from '@quorate/tree'
+  MemoryStoreDirectory,
+  type MemoryStoreOptions,
+} from '@quorate/tree/stored/ports/memory-store-directory'
 import { calmDisk, SimulatedDisk } from '../../../simulator/src/disk/simulated-disk.ts'
 import { EventLog } from '../../../simulator/src/event-log.ts'
 import { FaultCounts } from '../../../simulator/src/faults/fault-counts.ts'

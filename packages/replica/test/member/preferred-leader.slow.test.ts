@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { dataDirectory } from '../../../simulator/src/disk/simulated-disk.ts'
 import { type MemberMachine, MemberWorld, type MemberWorldOptions } from './member-world.ts'
 

@@ -1,10 +1,10 @@
 /** The cases that the simulator's `drill.lost-majority` does not draw, each beside its innocent neighbour. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
-import { rethrow } from '@quorate/log'
-import { writeAcceptedLoss } from '@quorate/log/internal'
-import { utf8Encode } from '@quorate/protocol'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import { rethrow } from '@quorate/log/disk/steps'
+import { writeAcceptedLoss } from '@quorate/log/damage/accepted-loss'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { logsOn, stateDirectory } from '../../../simulator/src/disk/file-damage.ts'
 import { hasReported, type MemberMachine, MemberWorld, write } from './member-world.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { listSnapshots } from '@quorate/log'
+import { listSnapshots } from '@quorate/log/disk/data-directories'
 import type { MemberHistory } from '../../src/persistence/member-history.ts'
 import { create } from '../replica-fixture.ts'
 import { MemberWorld, write } from './member-world.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { OpCode, pathWatchRequest } from '@quorate/protocol'
+import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { logIntervalMs, nodeCountMax } from '../../src/monitoring/large-nodes.ts'
 import { coldServer, flush } from '../cold/held-store.ts'
 import { create, remove, setData, type TestClient, TestReplica } from '../replica-fixture.ts'

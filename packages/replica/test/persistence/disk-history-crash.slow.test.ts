@@ -1,10 +1,10 @@
 /** The machine dies at each operation of a history change. Recovery finds the old history or the new one, never a mixture. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Proposal } from '@quorate/consensus'
-import { MemoryDisk } from '@quorate/log'
-import { makeZxid, type SessionId } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import { randomOf, range } from '../../../log/test/log-builder.ts'
 import {
   DyingDisk,

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type LogError, MemoryDisk, readEpoch } from '@quorate/log'
-import { makeZxid, utf8Encode } from '@quorate/protocol'
+import { readEpoch } from '@quorate/log/disk/epoch-files'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import type { LogError } from '@quorate/log/log-error'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { folder, proposals, started, TestHistory } from './disk-history-fixture.ts'
 
 test('an epoch in memory changes when the file is durable, not before', () => {

@@ -1,35 +1,23 @@
 /** Transaction histories and their trees, snapshot streams as a leader sends them, and disks that fail or stall on demand. */
 import assert from 'node:assert/strict'
-import type { Proposal } from '@quorate/consensus'
-import {
-  type Disk,
-  DiskError,
-  type DiskFile,
-  type Done,
-  handOver,
-  MemoryDisk,
-  SnapshotWriter,
-  StepQueue,
-  type WriteOptions,
-  writeSnapshot,
-} from '@quorate/log'
-import {
-  aclList,
-  encode,
-  JuteReader,
-  JuteWriter,
-  makeZxid,
-  OpCode,
-  openAcl,
-  purePlatform,
-  type SessionId,
-  txn,
-  type TxnBody,
-  utf8Encode,
-  type Zxid,
-} from '@quorate/protocol'
-import { DiskHistory, type DiskHistoryOptions } from '@quorate/replica'
-import { Tree, type TreeOptions } from '@quorate/tree'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import type { Disk, DiskFile, Done, WriteOptions } from '@quorate/log/disk/disk'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { DiskError } from '@quorate/log/disk/memory-file'
+import { handOver, StepQueue } from '@quorate/log/disk/steps'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { aclList, openAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { DiskHistoryOptions } from '../../src/persistence/disk-history-options.ts'
+import { DiskHistory } from '../../src/persistence/disk-history.ts'
+import { Tree, type TreeOptions } from '@quorate/tree/tree'
 import type { SimulatedDisk } from '../../../simulator/src/disk/simulated-disk.ts'
 import { type GatedImage, HistoryImageGate } from '../../src/persistence/history-image-gate.ts'
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import type { Proposal } from '@quorate/consensus'
-import { MemoryDisk } from '@quorate/log'
-import { epochOf, makeZxid } from '@quorate/protocol'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { epochOf, makeZxid } from '@quorate/protocol/txn/zxid'
 import { randomOf } from '../../../log/test/log-builder.ts'
 import { proposal, stateOf, streamOf, TestHistory, treeOf } from './disk-history-fixture.ts'
 

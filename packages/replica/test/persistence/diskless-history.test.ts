@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DiskError, MemoryDisk } from '@quorate/log'
-import { makeZxid } from '@quorate/protocol'
-import { DisklessHistory, type HistoryObserver } from '@quorate/replica'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { DiskError } from '@quorate/log/disk/memory-file'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
+import type { HistoryObserver } from '../../src/composition/server-driver.ts'
+import { DisklessHistory } from '../../src/persistence/diskless-history.ts'
 import { range } from '../../../log/test/log-builder.ts'
 import {
   contentsOf,

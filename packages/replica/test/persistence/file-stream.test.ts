@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { concatBytes, JuteWriter, purePlatform as platform } from '@quorate/protocol'
-import { type FilePiece, keyLengthMax, WriteBatch } from '@quorate/tree'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform as platform } from '@quorate/protocol/platform/platform'
+import { type FilePiece, keyLengthMax } from '@quorate/tree/stored/ports/key-value-store'
+import { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 import * as fc from 'fast-check'
 import { FileImage } from '../../src/persistence/stored/files/file-image.ts'
 import {

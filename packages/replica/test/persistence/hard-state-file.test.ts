@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type EngineError, hardStateFileName, memberHardState } from '@quorate/consensus'
-import { MemoryDisk, writeFileAtomically } from '@quorate/log'
-import { utf8Encode } from '@quorate/protocol'
-import { DisklessHistory } from '@quorate/replica'
+import type { EngineError } from '@quorate/consensus/engine/engine-error'
+import { hardStateFileName, memberHardState } from '@quorate/consensus/engine/hard-state'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { DisklessHistory } from '../../src/persistence/diskless-history.ts'
 import { folder, historyOptions, started, TestHistory } from './disk-history-fixture.ts'
 
 const state = memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 7 })

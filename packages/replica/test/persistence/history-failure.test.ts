@@ -1,8 +1,8 @@
 /** A history fails at each step of each operation. It must report that once, confirm nothing, and leave nothing open. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DiskError } from '@quorate/log'
-import type { DiskHistory } from '@quorate/replica'
+import { DiskError } from '@quorate/log/disk/memory-file'
+import type { DiskHistory } from '../../src/persistence/disk-history.ts'
 import {
   holdSyncs,
   proposals,

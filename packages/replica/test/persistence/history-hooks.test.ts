@@ -1,9 +1,11 @@
 /** What each kind of history tells its owner, its observer and its change journal. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { counterOf } from '@quorate/protocol'
-import { DiskHistory, type DiskHistoryOptions, DisklessHistory } from '@quorate/replica'
-import type { ChangeJournal } from '@quorate/replica/internal'
+import { counterOf } from '@quorate/protocol/txn/zxid'
+import type { DiskHistoryOptions } from '../../src/persistence/disk-history-options.ts'
+import { DiskHistory } from '../../src/persistence/disk-history.ts'
+import { DisklessHistory } from '../../src/persistence/diskless-history.ts'
+import type { ChangeJournal } from '../../src/change-journal/change-journal.ts'
 import { folder, historyOptions, proposals, streamOf, treeOf } from './disk-history-fixture.ts'
 import { StoredMachine } from './stored-fixture.ts'
 

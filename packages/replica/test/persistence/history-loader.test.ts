@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encode, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { HistoryLoader } from '../../src/persistence/history-loader.ts'
 
 const treeOptions = { platform: purePlatform, extendedTypesEnabled: true }

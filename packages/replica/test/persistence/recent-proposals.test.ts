@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import type { Proposal } from '@quorate/consensus'
+import type { Proposal } from '@quorate/consensus/engine/terms'
 import { RecentProposals } from '../../src/persistence/recent-proposals.ts'
 
 test('transactions that fill the limit exactly are kept', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryDisk, type PausedLoad } from '@quorate/log'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import type { PausedLoad } from '@quorate/log/recovery/sliced-load'
 import { range } from '../../../log/test/log-builder.ts'
 import {
   proposals,

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { StateImage } from '@quorate/consensus'
-import { listLogs } from '@quorate/log'
-import { JuteWriter, utf8Encode } from '@quorate/protocol'
+import type { StateImage } from '@quorate/consensus/engine/engine-ports'
+import { listLogs } from '@quorate/log/disk/data-directories'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { folder, holdSyncs, proposals, streamOf, treeOf } from './disk-history-fixture.ts'
 import { checkpoint, codeOf, commit, failing, filesOf, StoredMachine } from './stored-fixture.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { range } from '../../../log/test/log-builder.ts'
 import { proposals, started, stateOf, type TestHistory, treeOf } from './disk-history-fixture.ts'
 import { checkpoint, commit, copy, failing, filesOf, StoredMachine } from './stored-fixture.ts'

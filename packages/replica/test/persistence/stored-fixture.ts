@@ -1,10 +1,14 @@
 /** A machine with a disk and a store that complete at once, and that dies instead of a chosen operation of either. */
 import assert from 'node:assert/strict'
-import type { Proposal, StateImage } from '@quorate/consensus'
-import { DiskError } from '@quorate/log'
-import { JuteWriter, makeZxid } from '@quorate/protocol'
-import type { DiskHistoryOptions } from '@quorate/replica'
-import { type KeyValueStore, MemoryStoreDirectory, type StoreOperation } from '@quorate/tree'
+import type { StateImage } from '@quorate/consensus/engine/engine-ports'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { DiskError } from '@quorate/log/disk/memory-file'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
+import type { DiskHistoryOptions } from '../../src/persistence/disk-history-options.ts'
+import type { KeyValueStore } from '@quorate/tree/stored/ports/key-value-store'
+import type { StoreOperation } from '@quorate/tree/stored/ports/memory-store'
+import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
 import { DyingDisk, started, TestHistory } from './disk-history-fixture.ts'
 
 const reads: readonly StoreOperation[] = ['open', 'get', 'scan', 'prefetch', 'openCheckpoint']

@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { Perms } from '@quorate/protocol/client/acl'
+import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
-  Capability,
   childrenPageRequest,
   childrenPageResponse,
-  decode,
-  ErrorCode,
-  multiRequest,
-  OpCode,
-  pathWatchRequest,
-  Perms,
-  utf8Encode,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/large-tree-records'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { sliceNames } from '../../src/requests/child-indexer.ts'
 import {
   create,

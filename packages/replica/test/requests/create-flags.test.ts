@@ -1,18 +1,15 @@
 /** Every create op code with every flag. The expected values are those of Apache ZooKeeper 3.9, but for the marked ones. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type Codec,
-  createRequest,
-  createTtlRequest,
-  ErrorCode,
-  JuteReader,
-  OpCode,
-  statLength,
-  utf8Encode,
-  writeMultiHeader,
-} from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { createRequest, createTtlRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { statLength } from '@quorate/protocol/client/stat'
+import type { Codec } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { Tree } from '@quorate/tree/tree'
 import { create, createDefaults, remove, type TestClient, TestReplica } from '../replica-fixture.ts'
 import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 

@@ -1,24 +1,24 @@
 /** Pages of children and steps of recursive deletes, in both storage modes. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { Perms } from '@quorate/protocol/client/acl'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
-  Capability,
   childrenPageRequest,
-  type ChildrenPageResponse,
   childrenPageResponse,
-  decode,
+  type ChildrenPageResponse,
   deleteSubtreeRequest,
-  type DeleteSubtreeResponse,
   deleteSubtreeResponse,
-  ErrorCode,
-  type MultiOp,
-  multiRequest,
-  OpCode,
-  pathRecord,
-  Perms,
-  txnType,
-} from '@quorate/protocol'
-import { MemoryStoreDirectory, Tree } from '@quorate/tree'
+  type DeleteSubtreeResponse,
+} from '@quorate/protocol/client/large-tree-records'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
+import { Tree } from '@quorate/tree/tree'
 import { checkedTreeOptions } from '../../../tree/test/test-storage.ts'
 import { blockingReadsPerTurnMax } from '../../src/cold/cold-reads.ts'
 import type { ReplicaOptions } from '../../src/replica-options.ts'

@@ -1,19 +1,13 @@
 /** Multis byte for byte, as live servers answered them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type Codec,
-  createRequest,
-  decode,
-  ErrorCode,
-  type JuteWriter,
-  type MultiOp,
-  multiRequest,
-  multiResponse,
-  openAcl,
-  OpCode,
-  Perms,
-} from '@quorate/protocol'
+import { openAcl, Perms } from '@quorate/protocol/client/acl'
+import { createRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { type MultiOp, multiRequest, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type Codec, decode } from '@quorate/protocol/jute/codec'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
   create,
   exists,

@@ -1,7 +1,11 @@
 /** ACL entries with a null scheme or id. The expected codes were recorded from Apache ZooKeeper 3.8.0. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Acl, ErrorCode, multiRequest, OpCode, readInt32 } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { authenticate, create, setAcl, type TestClient } from '../replica-fixture.ts'
 import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 

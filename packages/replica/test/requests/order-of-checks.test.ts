@@ -1,29 +1,27 @@
 /** Which error a request with several faults gets. The order of the checks is part of the protocol. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   addWatchRequest,
   createRequest,
   createTtlRequest,
-  decode,
-  ErrorCode,
   getAclResponse,
   getAllChildrenNumberResponse,
   getEphemeralsRequest,
   getEphemeralsResponse,
-  type JuteWriter,
-  OpCode,
-  openAcl,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
-  Perms,
   reconfigRequest,
   setAclRequest,
   setDataRequest,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
   authenticate,
   create,

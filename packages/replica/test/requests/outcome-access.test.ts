@@ -1,24 +1,23 @@
 /** What an outcome query reveals to a client that has only computed the session's password. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { createRequest } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
-  type Acl,
-  bytesEqual,
-  Capability,
   createdPathsProof,
-  CreateMode,
-  createRequest,
-  decode,
-  ErrorCode,
-  multiRequest,
-  OpCode,
-  type OutcomesRequest,
   outcomesRequest,
+  type OutcomesRequest,
   outcomesResponse,
   OutcomeState,
-  Perms,
-  sessionPassword,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/outcome-records'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import { decode } from '@quorate/protocol/jute/codec'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import type { ReplicaOptions } from '../../src/replica-options.ts'
 import {
   authenticate,

@@ -3,17 +3,16 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   addWatchRequest,
-  decode,
-  ErrorCode,
   getChildrenResponse,
-  multiRequest,
-  OpCode,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   setDataRequest,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import {
   create,
   createFrame,

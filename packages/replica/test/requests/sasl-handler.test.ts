@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  createRequest,
-  decode,
-  ErrorCode,
-  OpCode,
-  Perms,
-  type SaslServer,
-  saslToken,
-  utf8Decode,
-  utf8Encode,
-} from '@quorate/protocol'
+import { Perms } from '@quorate/protocol/client/acl'
+import { createRequest, saslToken } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
 import type { ReplicaOptions, SaslOptions } from '../../src/replica-options.ts'
 import {
   closeSession,

@@ -1,7 +1,10 @@
 /** throttled_op_wait_time: what waited for too long is refused with ThrottledOp and not carried out. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { authPacket, ErrorCode, OpCode, utf8Encode, Xid } from '@quorate/protocol'
+import { authPacket } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
   create,
   createFrame,

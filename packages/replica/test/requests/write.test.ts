@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encode, ErrorCode, OpCode, type SessionId, txn } from '@quorate/protocol'
-import type { TxnResult } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { TxnResult } from '@quorate/tree/apply/txn-result'
 import { fenceCxid, isClientTxn } from '../../src/requests/write.ts'
 
 function showsOwner(cxid: number, err: number): boolean {

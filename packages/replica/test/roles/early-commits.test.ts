@@ -1,7 +1,7 @@
 /** Handshakes while a follower is ahead of its leader. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { sessionPassword } from '@quorate/protocol'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
 
 /** A session was created at server `home`. Server 1 has applied the creation of another one early. */

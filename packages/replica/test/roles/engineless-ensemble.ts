@@ -5,23 +5,19 @@
 import assert from 'node:assert/strict'
 import type {
   ForwardedRequest,
-  Learner,
   LeaderTerm,
+  Learner,
   LearnerTerm,
   Proposal,
   ReconfigurationRequest,
-} from '@quorate/consensus'
-import { receiptSession } from '@quorate/consensus/internal'
-import {
-  type ConnectRequest,
-  makeZxid,
-  type SessionId,
-  sessionPassword,
-  type Zxid,
-} from '@quorate/protocol'
-import { setProbeListener } from '@quorate/protocol/internal'
-import type { ReplicaOptions, ReplicaReport } from '@quorate/replica'
-import type { Tree } from '@quorate/tree'
+} from '@quorate/consensus/engine/terms'
+import { receiptSession } from '@quorate/consensus/parts/liveness/touch-reports'
+import type { ConnectRequest } from '@quorate/protocol/client/connect-records'
+import { makeZxid, type SessionId, sessionPassword, type Zxid } from '@quorate/protocol/txn/zxid'
+import { setProbeListener } from '@quorate/protocol/platform/code-probes'
+import type { ReplicaReport } from '../../src/driver-port.ts'
+import type { ReplicaOptions } from '../../src/replica-options.ts'
+import type { Tree } from '@quorate/tree/tree'
 import { lend } from '../../../simulator/src/network/lend.ts'
 import { freshTree } from '../../../tree/test/tree-fixture.ts'
 import { ClientService, type ServicePorts } from '../../src/client-service.ts'

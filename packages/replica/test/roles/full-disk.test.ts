@@ -1,18 +1,14 @@
 /** A standalone server whose log cannot be written. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  Capability,
-  decode,
-  ErrorCode,
-  multiRequest,
-  OpCode,
-  outcomesResponse,
-  OutcomeState,
-  pathRecord,
-  sessionPassword,
-  type SessionId,
-} from '@quorate/protocol'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { outcomesResponse, OutcomeState } from '@quorate/protocol/client/outcome-records'
+import { decode } from '@quorate/protocol/jute/codec'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import {
   closeSession,
   create,

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
+  createRequest,
+  pathWatchRequest,
+  setDataRequest,
+} from '@quorate/protocol/client/client-records'
+import {
   Capability,
-  type Codec,
   connectRequest,
   connectResponse,
-  createRequest,
-  decode,
-  encode,
-  ErrorCode,
-  OpCode,
-  pathWatchRequest,
-  type SessionId,
-  setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type Codec, decode, encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import {
   create,
   createDefaults,

@@ -1,8 +1,10 @@
 /** The schedule of the cleaner, with a driver that has timers and a clock that advances by single milliseconds. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createTtlRequest, OpCode, txnType } from '@quorate/protocol'
-import type { ReplicaOptions } from '@quorate/replica'
+import { createTtlRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import type { ReplicaOptions } from '../../src/replica-options.ts'
 import { createAll, numbered } from '../cold/held-store.ts'
 import { testGroupMode } from '../group/test-group-mode.ts'
 import { create, createDefaults, remove, setData, TestReplica } from '../replica-fixture.ts'

@@ -1,30 +1,30 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
-  Capability,
-  type Codec,
-  connectResponse,
   createRequest,
   createTtlRequest,
-  CreateMode,
-  decode,
-  ErrorCode,
-  JuteWriter,
-  multiRequest,
-  openAcl,
-  OpCode,
+  pathVersionRequest,
+  setAclRequest,
+  setDataRequest,
+} from '@quorate/protocol/client/client-records'
+import { Capability, connectResponse } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import {
   type OutcomeAnswer,
   type OutcomeQuestion,
   outcomesRequest,
   outcomesResponse,
   OutcomeState,
-  pathVersionRequest,
-  type SessionId,
-  sessionPassword,
-  setAclRequest,
-  setDataRequest,
-} from '@quorate/protocol'
-import { outcomeBytesMax, outcomesPerSession } from '@quorate/tree'
+} from '@quorate/protocol/client/outcome-records'
+import { type Codec, decode } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
+import { outcomesPerSession } from '@quorate/tree/outcomes/outcome-rings'
+import { outcomeBytesMax } from '@quorate/tree/outcomes/outcome-table'
 import { entriesOf } from '../../../tree/test/outcomes/outcome-entries.ts'
 import {
   closeSession,

@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  connectResponse,
-  decode,
-  ErrorCode,
-  multiRequest,
-  OpCode,
-  pathRecord,
-  pathVersionRequest,
-  sessionPassword,
-} from '@quorate/protocol'
+import { pathRecord, pathVersionRequest } from '@quorate/protocol/client/client-records'
+import { connectResponse } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { closeSession, create, exists, setData, type TestClient } from '../replica-fixture.ts'
 import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
 

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
-  CreateMode,
   createRequest,
-  decode,
-  ErrorCode,
   getDataResponse,
-  multiRequest,
-  OpCode,
-  openAcl,
   pathRecord,
   pathVersionRequest,
   reconfigRequest,
   setDataRequest,
-  stat,
-  utf8Encode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { stat } from '@quorate/protocol/client/stat'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
   authenticate,
   create,

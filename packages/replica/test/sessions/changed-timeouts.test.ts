@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type SessionId, sessionPassword } from '@quorate/protocol'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import { ping } from '../replica-fixture.ts'
 import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 

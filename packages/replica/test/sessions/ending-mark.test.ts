@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  CreateMode,
-  encode,
-  ErrorCode,
-  OpCode,
-  type SessionId,
-  sessionPassword,
-  txn,
-  type TxnBody,
-} from '@quorate/protocol'
-import type { ReplicaOptions } from '@quorate/replica'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
+import type { ReplicaOptions } from '../../src/replica-options.ts'
 import { closeSession, create, type TestClient, TestReplica } from '../replica-fixture.ts'
 import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 

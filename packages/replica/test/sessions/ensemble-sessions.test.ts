@@ -1,15 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  CreateMode,
-  createRequest,
-  encode,
-  ErrorCode,
-  OpCode,
-  pathVersionRequest,
-  type SessionId,
-  sessionPassword,
-} from '@quorate/protocol'
+import { createRequest, pathVersionRequest } from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import {
   closeSession,
   create,

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateMode, ErrorCode, purePlatform } from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { Tree } from '@quorate/tree/tree'
 import { closeSession, create, TestReplica } from '../replica-fixture.ts'
 
 test('the end of a large session reports the progress that keeps the heartbeats going', () => {

@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  CreateMode,
-  ErrorCode,
-  multiRequest,
-  OpCode,
-  openAcl,
-  sessionPassword,
-} from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { closeSession, create, exists, noRecord, ping, sendCreate } from '../replica-fixture.ts'
 import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 

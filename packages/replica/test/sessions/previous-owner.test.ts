@@ -1,16 +1,14 @@
 /** A second process resumes a session, and uses the xid of a request that the first has sent to a follower. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  Capability,
-  ErrorCode,
-  multiRequest,
-  OpCode,
-  pathVersionRequest,
-  readInt32,
-  sessionPassword,
-} from '@quorate/protocol'
-import type { AuditEvent } from '@quorate/replica'
+import { pathVersionRequest } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
+import type { AuditEvent } from '../../src/audit/audit-event.ts'
 import { checkNotExists } from '../keeper/keeper-fixture.ts'
 import { MemberWorld } from '../member/member-world.ts'
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { RevalidationAnswers } from '../../src/sessions/revalidation-answers.ts'
 
 /** Asks about the sessions in order, and lets the answers become ready in reverse. @returns the positions, in the order sent */

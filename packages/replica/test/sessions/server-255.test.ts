@@ -5,17 +5,16 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { MemoryDisk, recover, rethrow } from '@quorate/log'
-import {
-  createTtlRequest,
-  ErrorCode,
-  OpCode,
-  readSessionId,
-  type SessionId,
-  sessionPassword,
-  utf8Encode,
-} from '@quorate/protocol'
-import { absent, Tree } from '@quorate/tree'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { recover } from '@quorate/log/recovery/recovery'
+import { createTtlRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { readSessionId, type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
+import { Tree } from '@quorate/tree/tree'
 import { emptyTree } from '../../../tree/test/tree-fixture.ts'
 import {
   closeSession,

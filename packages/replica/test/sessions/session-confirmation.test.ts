@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { noRecord, ping, sendCreate, type TestClient } from '../replica-fixture.ts'
 import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 

@@ -1,20 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  Capability,
-  CreateMode,
-  decode,
-  ErrorCode,
-  OpCode,
-  outcomesResponse,
-  OutcomeState,
-  purePlatform,
-  reconfigRequest,
-  sessionPassword,
-  txnType,
-} from '@quorate/protocol'
-import type { LeaderRules, ServiceObserver, SessionEnding } from '@quorate/replica'
-import { agentIdentity } from '@quorate/tree'
+import { reconfigRequest } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { outcomesResponse, OutcomeState } from '@quorate/protocol/client/outcome-records'
+import { decode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
+import type { LeaderRules } from '../../src/group/leader-rules.ts'
+import type { ServiceObserver, SessionEnding } from '../../src/monitoring/service-observer.ts'
+import { agentIdentity } from '@quorate/tree/acl/identity'
 import { SessionIds } from '../../src/sessions/session-ids.ts'
 import { testGroupMode } from '../group/test-group-mode.ts'
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ColdReads } from '../../src/cold/cold-reads.ts'
 import { SessionExpiry } from '../../src/sessions/session-expiry.ts'
 import { SessionTracker } from '../../src/sessions/session-tracker.ts'

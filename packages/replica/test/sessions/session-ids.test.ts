@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type SessionId, sessionIdHigh } from '@quorate/protocol'
+import { type SessionId, sessionIdHigh } from '@quorate/protocol/txn/zxid'
 import { SessionIds } from '../../src/sessions/session-ids.ts'
 
 function sessionIds(): SessionIds {

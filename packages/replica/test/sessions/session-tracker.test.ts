@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { SessionTracker } from '../../src/sessions/session-tracker.ts'
 
 test('no more expired sessions are returned than were asked for', () => {

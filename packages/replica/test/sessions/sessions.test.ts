@@ -1,19 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setWatchesRequest } from '@quorate/protocol/client/client-records'
 import {
   Capability,
   connectRequest,
   connectResponse,
-  decode,
-  encode,
-  ErrorCode,
-  OpCode,
-  type SessionId,
-  sessionPassword,
   SessionRefusal,
-  setWatchesRequest,
-  stat,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { stat } from '@quorate/protocol/client/stat'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import {
   closeSession,
   create,

@@ -1,14 +1,11 @@
 /** A client takes a session over through a follower and numbers its requests from 1, as the previous owner did. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  pathRecord,
-  decode,
-  ErrorCode,
-  OpCode,
-  reconfigRequest,
-  sessionPassword,
-} from '@quorate/protocol'
+import { pathRecord, reconfigRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { create, noRecord, sendCreate, type TestClient } from '../replica-fixture.ts'
 import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   authPacket,
-  digestId,
-  OpCode,
   setWatches2Request,
   type SetWatches2Request,
-  utf8Encode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { accessPath, formatAccess } from '../../src/access/access-rules.ts'
 import { grant, password, user } from '../access/rules-fixture.ts'
 import {

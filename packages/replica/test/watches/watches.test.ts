@@ -1,19 +1,16 @@
 /** Events as clients get them: which, in what order, with what zxid, and who gets none. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   addWatchRequest,
-  ErrorCode,
-  multiRequest,
-  OpCode,
-  openAcl,
   pathWatchRequest,
-  Perms,
   setWatches2Request,
   setWatchesRequest,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
 import {
   authenticate,
   closeSession,

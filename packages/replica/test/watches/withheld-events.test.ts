@@ -1,19 +1,17 @@
 /** Restored watches and ACLs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   authPacket,
-  watchTypeRequest,
-  ErrorCode,
-  openAcl,
-  OpCode,
-  Perms,
-  type SetWatches2Request,
   setWatches2Request,
-  utf8Encode,
-  WatcherType,
-} from '@quorate/protocol'
+  type SetWatches2Request,
+  watchTypeRequest,
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { WatcherType } from '@quorate/protocol/client/watch-event'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { withheldBytesMax, withheldMs } from '../../src/watches/withheld-events.ts'
 import {
   authenticate,

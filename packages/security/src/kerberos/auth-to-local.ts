@@ -1,5 +1,5 @@
 /** The rules of `security.auth_to_local`, in the syntax of Apache ZooKeeper: `DEFAULT` and `RULE:[n:format](match)s/from/to/g`. */
-import { ConfigError } from '@quorate/config'
+import { ConfigError } from '@quorate/config/problems/config-problem'
 import { parseReplacement, translatePattern } from './java-pattern.ts'
 
 /**

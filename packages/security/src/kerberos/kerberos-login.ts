@@ -1,20 +1,16 @@
 /** Opens the Kerberos logins of JAAS sections. The server starts only if their keys are readable; it does not need the KDC to start. */
 import { accessSync, constants, statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { ConfigError } from '@quorate/config'
-import type { KerberosConfig } from '@quorate/config/internal'
-import {
-  checkKeytab,
-  checkTicketCache,
-  defaultRealm,
-  GssapiAcceptor,
-  GssapiInitiator,
-  type InitiatorLogin,
-  KerberosError,
-  loadGssapi,
-} from '@quorate/gssapi'
-import { assertInvariant, type SaslClient, type SaslServer } from '@quorate/protocol'
-import { applyJavaSettings, configuredRealm } from '@quorate/gssapi/internal'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import type { KerberosConfig } from '@quorate/config/security/kerberos-config'
+import { checkKeytab, GssapiAcceptor } from '@quorate/gssapi/acceptor'
+import { checkTicketCache, GssapiInitiator, type InitiatorLogin } from '@quorate/gssapi/initiator'
+import { KerberosError } from '@quorate/gssapi/kerberos-error'
+import { defaultRealm } from '@quorate/gssapi/native/krb5-settings'
+import { loadGssapi } from '@quorate/gssapi/native/library'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SaslClient, SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
+import { applyJavaSettings, configuredRealm } from '@quorate/gssapi/java-settings'
 import { type JaasSection, kerberosModuleOf } from '../sasl/jaas.ts'
 
 /**

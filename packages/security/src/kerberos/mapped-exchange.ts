@@ -1,6 +1,6 @@
 /** Applies the principal mapping to the SASL exchanges of the client port. */
-import type { KerberosConfig } from '@quorate/config/internal'
-import type { SaslServer } from '@quorate/protocol'
+import type { KerberosConfig } from '@quorate/config/security/kerberos-config'
+import type { SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
 import { type DefaultRealm, defaultRealmOf } from './kerberos-login.ts'
 import { principalMapping } from './principal-mapping.ts'
 

@@ -1,5 +1,5 @@
 /** Maps the name that a client has proved to its `sasl` identity, as Apache ZooKeeper does. */
-import type { KerberosConfig } from '@quorate/config/internal'
+import type { KerberosConfig } from '@quorate/config/security/kerberos-config'
 import { parseRules, type Rule } from './auth-to-local.ts'
 
 /**

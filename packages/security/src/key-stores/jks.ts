@@ -6,7 +6,7 @@ import {
   timingSafeEqual,
   X509Certificate,
 } from 'node:crypto'
-import { Asn1 } from '@quorate/client/internal-tls'
+import { Asn1 } from '@quorate/client/node/certificates/asn1'
 import {
   damagedStore,
   type StoreContents,

@@ -12,7 +12,7 @@ import {
 } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { type Asn1, Tag } from '@quorate/client/internal-tls'
+import { type Asn1, Tag } from '@quorate/client/node/certificates/asn1'
 import { StoreError, wrongPassword } from './store-contents.ts'
 
 /** Java has the same limit. */

@@ -1,13 +1,13 @@
 /** Reads PEM files. As in Apache ZooKeeper, a key store is one file with the private key and the certificate chain. */
 import { createPrivateKey, type KeyObject } from 'node:crypto'
+import { anchorOf } from '@quorate/client/node/certificates/anchor'
 import {
-  anchorOf,
   isCertificateBlock,
   isEncryptedKeyBlock,
   isKeyBlock,
   type PemBlock,
   pemBlocks,
-} from '@quorate/client/internal-tls'
+} from '@quorate/client/node/certificates/pem-blocks'
 import {
   damagedStore,
   type StoreContents,

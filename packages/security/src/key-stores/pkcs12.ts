@@ -1,6 +1,6 @@
 /** Reads PKCS12 files (RFC 7292). Node's own reader refuses trust stores and legacy encryption, and does not expose the contents. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { Asn1 } from '@quorate/client/internal-tls'
+import { Asn1 } from '@quorate/client/node/certificates/asn1'
 import { decrypt, verifyMac } from './password-encryption.ts'
 import { damagedStore, type StoreContents, type StoreRequest } from './store-contents.ts'
 

@@ -1,6 +1,7 @@
 /** Detects the format of a key or trust store from its content, because keytool writes PKCS12 even into a file named `.jks`. */
 import { X509Certificate } from 'node:crypto'
-import { Asn1, isPem, Tag } from '@quorate/client/internal-tls'
+import { Asn1, Tag } from '@quorate/client/node/certificates/asn1'
+import { isPem } from '@quorate/client/node/certificates/pem-blocks'
 import { readJks } from './jks.ts'
 import { readPem } from './pem.ts'
 import { readPkcs12 } from './pkcs12.ts'

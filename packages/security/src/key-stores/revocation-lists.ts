@@ -1,16 +1,13 @@
 /** Reads certificate revocation lists (RFC 5280, section 5.1). */
 import type { X509Certificate } from 'node:crypto'
+import { Asn1, subjectOf, Tag } from '@quorate/client/node/certificates/asn1'
 import {
   allowsKeyUsage,
-  Asn1,
   extensionsIn,
-  hasValidSignature,
-  isPem,
   KeyUsage,
-  pemBlocks,
-  subjectOf,
-  Tag,
-} from '@quorate/client/internal-tls'
+} from '@quorate/client/node/certificates/certificate-fields'
+import { isPem, pemBlocks } from '@quorate/client/node/certificates/pem-blocks'
+import { hasValidSignature } from '@quorate/client/node/certificates/signatures'
 import { damagedStore, StoreError } from './store-contents.ts'
 
 export class RevocationList {

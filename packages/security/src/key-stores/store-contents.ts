@@ -1,6 +1,6 @@
 /** What the readers of the three store formats return and throw. */
 import type { KeyObject, X509Certificate } from 'node:crypto'
-import type { Anchor } from '@quorate/client/internal-tls'
+import type { Anchor } from '@quorate/client/node/certificates/anchor'
 
 export interface StoreContents {
   /** Empty if the file is read as a trust store. */

@@ -4,13 +4,13 @@
  * On Zab's election port the initial message precedes SASL. It is held back until the peer is admitted, because the engine acts on it:
  * it drops its connection with the server that the message names, and calls back at the address in the message.
  */
+import { ElectionHelloReader } from '@quorate/protocol/peer/election-hello'
+import { isElectionRefusal } from '@quorate/protocol/peer/election-refusal'
 import {
-  ElectionHelloReader,
   hasQuorumAuthMagic,
-  isElectionRefusal,
   quorumAuthMagicLength,
-  type SaslServer,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/quorum-auth-packet'
+import type { SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
 import { HandshakeInterrupted, type HandshakeStream } from './handshake-stream.ts'
 import { CredentialsRefused, verifyPeer } from './token-exchange.ts'
 

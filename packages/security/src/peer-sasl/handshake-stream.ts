@@ -1,6 +1,7 @@
 /** Lets a handshake read from a link, and then hands the link and the unread bytes to the engine. */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { assertInvariant, GatherBuffer } from '@quorate/protocol'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import { GatherBuffer } from '@quorate/protocol/jute/gather-buffer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 
 /** The link is paused when this much is unread. No single read is longer. */
 const unreadBytesMax = 131_072

@@ -1,13 +1,13 @@
 /** A handshake that runs on each connection between servers before the engine sees the connection. */
+import type { PeerPort } from '@quorate/consensus/engine/engine'
 import type {
   Dialling,
   DialListener,
-  LogCode,
   PeerLink,
   PeerLinkListener,
-  PeerPort,
-} from '@quorate/consensus'
-import type { LogSink } from '@quorate/consensus/internal'
+} from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
 
 export interface DialTarget {
   readonly serverId: number

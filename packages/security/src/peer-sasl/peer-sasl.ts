@@ -1,7 +1,9 @@
 /** Reads the credentials for SASL between servers from the JAAS file. */
-import { hostResolver } from '@quorate/client/internal'
-import { ConfigError, type ServerConfig } from '@quorate/config'
-import type { KerberosConfig, PeerSaslConfig } from '@quorate/config/internal'
+import { hostResolver } from '@quorate/client/node/host-resolver'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { KerberosConfig } from '@quorate/config/security/kerberos-config'
+import type { PeerSaslConfig } from '@quorate/config/security/peer-sasl-config'
 import type { PeerAuthenticator } from './peer-authentication.ts'
 import { digestMd5Client, type SaslService } from '../sasl/digest-md5.ts'
 import { type JaasSection, jaasSection, kerberosModuleOf, readJaasFile } from '../sasl/jaas.ts'
@@ -75,6 +77,6 @@ async function openLearner(
 
 async function principalHosts(kerberos: KerberosConfig | undefined): Promise<PrincipalHostOf> {
   if (kerberos?.canonicalizesHostNames !== true) return (host) => Promise.resolve(host)
-  const { canonicalHostName } = await import('@quorate/gssapi')
+  const { canonicalHostName } = await import('@quorate/gssapi/host-name')
   return (host) => canonicalHostName(host, hostResolver)
 }

@@ -5,15 +5,15 @@
  * 2. The engine learns of a connection only after the handshake, and never sees its packets.
  * 3. Handshakes are bounded in time, in size and in number.
  */
+import type { PeerPort } from '@quorate/consensus/engine/engine'
 import type {
   Dialling,
   DialListener,
-  LogCode,
   PeerLink,
   PeerLinkListener,
-  PeerPort,
-} from '@quorate/consensus'
-import type { SaslClient, SaslServer } from '@quorate/protocol'
+} from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { SaslClient, SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
 import type {
   DialTarget,
   PeerAuthentication,

@@ -4,9 +4,8 @@ import {
   encodeQuorumAuthPacket,
   quorumAuthHeaderLength,
   type QuorumAuthStatus,
-  type SaslClient,
-  type SaslServer,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/quorum-auth-packet'
+import type { SaslClient, SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
 import type { HandshakeStream } from './handshake-stream.ts'
 
 /** DIGEST-MD5 needs one challenge and Kerberos two. */

@@ -1,7 +1,7 @@
 /** The other identities of a host: the addresses of a name, or the name of an address. */
 import { isIP } from 'node:net'
-import { hostResolver, type NameService } from '@quorate/client/internal'
-import type { TlsConfig } from '@quorate/config/internal'
+import { hostResolver, type NameService } from '@quorate/client/node/host-resolver'
+import type { TlsConfig } from '@quorate/config/security/tls-config'
 
 /** An unanswered lookup occupies a thread for many seconds, so only this many may be in flight. */
 const lookupsMax = 64

@@ -5,7 +5,8 @@
  * The engine needs the answer synchronously, so the DNS aliases of the members' hosts are cached.
  */
 import { isIP } from 'node:net'
-import type { Member, MembershipStore } from '@quorate/consensus'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import type { Member } from '@quorate/consensus/quorum/member'
 import type { CertificateHosts } from './certificate-hosts.ts'
 import type { HostAliases } from './host-aliases.ts'
 

@@ -1,8 +1,9 @@
 /** Opens SASL for the client port, and refuses a configuration that asks for SASL but cannot provide it. */
-import { ConfigError, type ServerConfig } from '@quorate/config'
-import { type ClientSaslConfig, printable } from '@quorate/config/internal'
-import type { LogSink } from '@quorate/consensus/internal'
-import type { SaslOptions } from '@quorate/replica'
+import { ConfigError, printable } from '@quorate/config/problems/config-problem'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { ClientSaslConfig } from '@quorate/config/security/sasl-config'
+import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
+import type { SaslOptions } from '@quorate/replica/replica-options'
 import { digestUsersOf } from './digest-users.ts'
 import { type JaasFile, jaasSection, kerberosModuleOf, readJaasFile } from './jaas.ts'
 import { LiveJaas } from './live-jaas.ts'

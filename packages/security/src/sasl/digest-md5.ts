@@ -5,17 +5,15 @@
  * 2. An unknown user takes the same steps as a wrong password, so a client cannot find out which users exist.
  */
 import { createHash, randomBytes } from 'node:crypto'
+import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
 import {
   digestMd5NonceCount,
   digestMd5Proofs,
   DigestMd5Responder,
   parseDigestMd5Directives,
   quoteDigestMd5Value,
-  type SaslClient,
-  type SaslServer,
-  type SaslStep,
-  secretTextsEqual,
-} from '@quorate/protocol'
+} from '@quorate/protocol/sasl/digest-md5'
+import type { SaslClient, SaslServer, SaslStep } from '@quorate/protocol/sasl/sasl-mechanism'
 import { digestCredentialsOf } from './digest-users.ts'
 import type { JaasSection } from './jaas.ts'
 

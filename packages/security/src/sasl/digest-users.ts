@@ -1,5 +1,5 @@
 /** The DIGEST-MD5 users and credentials in a JAAS section. */
-import { ConfigError } from '@quorate/config'
+import { ConfigError } from '@quorate/config/problems/config-problem'
 import type { JaasSection } from './jaas.ts'
 
 const userPrefix = 'user_'

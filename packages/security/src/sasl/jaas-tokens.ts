@@ -1,6 +1,6 @@
 /** Splits a JAAS file into tokens, as Java's `StreamTokenizer` does for `ConfigFile`. */
-import { ConfigError } from '@quorate/config'
-import { strayCharacterIn } from '@quorate/config/internal'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import { strayCharacterIn } from '@quorate/config/values/stray-characters'
 
 export interface JaasToken {
   readonly kind: 'word' | 'string' | 'symbol' | 'end'

@@ -9,8 +9,8 @@ import { readFileSync, statSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { delimiter, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ConfigError, decodeConfigText } from '@quorate/config'
-import { isUtf16 } from '@quorate/config/internal'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import { decodeConfigText, isUtf16 } from '@quorate/config/sources/config-text'
 import { jaasError, type JaasToken, jaasTokens, type Suspect } from './jaas-tokens.ts'
 
 /** One login module of a JAAS section. */

@@ -1,6 +1,6 @@
 /** Chooses the mechanism that a server's JAAS section asks for. */
-import type { KerberosConfig } from '@quorate/config/internal'
-import type { SaslServer } from '@quorate/protocol'
+import type { KerberosConfig } from '@quorate/config/security/kerberos-config'
+import type { SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
 import { DigestMd5Server, type SaslService } from './digest-md5.ts'
 import { digestUsersOf } from './digest-users.ts'
 import { type JaasSection, kerberosModuleOf } from './jaas.ts'

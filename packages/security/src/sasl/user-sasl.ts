@@ -1,5 +1,5 @@
 /** SASL DIGEST-MD5 for stored users, which needs no JAAS file. */
-import type { SaslOptions } from '@quorate/replica'
+import type { SaslOptions } from '@quorate/replica/replica-options'
 import { DigestMd5Server, md5, type SaslService } from './digest-md5.ts'
 
 export const clientService: SaslService = { protocol: 'zookeeper', serverName: 'zk-sasl-md5' }

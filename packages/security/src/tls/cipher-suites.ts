@@ -1,8 +1,8 @@
 /** Translates Java's protocol and cipher suite names into the options of a Node secure context. */
 import type { KeyObject } from 'node:crypto'
 import { getCiphers, type SecureContextOptions } from 'node:tls'
-import { ConfigError } from '@quorate/config'
-import type { TlsConfig } from '@quorate/config/internal'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import type { TlsConfig } from '@quorate/config/security/tls-config'
 
 /** Apache ZooKeeper's defaults. AES-128 comes first because it is the fastest. */
 const defaultSuites = [

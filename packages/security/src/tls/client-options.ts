@@ -1,7 +1,7 @@
 /** Lets a command-line client use the stores and names that Apache's Java client uses. */
 import type { SecureContextOptions } from 'node:tls'
-import type { Anchor } from '@quorate/client/internal-tls'
-import type { TlsConfig } from '@quorate/config/internal'
+import type { Anchor } from '@quorate/client/node/certificates/anchor'
+import type { TlsConfig } from '@quorate/config/security/tls-config'
 
 export type TlsClientSettings = Partial<
   Pick<TlsConfig, 'keyStore' | 'trustStore' | 'protocols' | 'cipherSuites'>
@@ -16,7 +16,7 @@ export async function readTlsClientOptions(
   settings: TlsClientSettings,
   warn: (message: string) => void = () => {},
 ): Promise<SecureContextOptions> {
-  const { identityOptions } = await import('@quorate/client/internal-tls')
+  const { identityOptions } = await import('@quorate/client/node/certificates/identities')
   const { chooseCiphers } = await import('./cipher-suites.ts')
   const { readStoreFile, withFile } = await import('./credential-files.ts')
   const { anchorsOf, currentIdentity, readIdentities } = await import('./load-credentials.ts')

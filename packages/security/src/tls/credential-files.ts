@@ -1,13 +1,10 @@
 /** Reads the files that a TLS configuration names. Each read follows symbolic links again, so it sees a swapped Kubernetes volume. */
 import { readFile, stat } from 'node:fs/promises'
-import { Asn1Error } from '@quorate/client/internal-tls'
-import { ConfigError, decodeConfigText } from '@quorate/config'
-import {
-  describeStrayCharacters,
-  isUtf16,
-  type StoreConfig,
-  type TlsConfig,
-} from '@quorate/config/internal'
+import { Asn1Error } from '@quorate/client/node/certificates/asn1'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import { decodeConfigText, isUtf16 } from '@quorate/config/sources/config-text'
+import type { StoreConfig, TlsConfig } from '@quorate/config/security/tls-config'
+import { describeStrayCharacters } from '@quorate/config/values/stray-characters'
 import { damagedStore, PasswordError, StoreError } from '../key-stores/store-contents.ts'
 
 const fileBytesMax = 16 * 1024 * 1024

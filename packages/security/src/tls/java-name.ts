@@ -1,6 +1,6 @@
 /** Distinguished names as Java's `X500Principal.getName()` formats them. `x509` ACLs store this text, so it must match exactly. */
 import type { X509Certificate } from 'node:crypto'
-import { type Asn1, subjectOf } from '@quorate/client/internal-tls'
+import { type Asn1, subjectOf } from '@quorate/client/node/certificates/asn1'
 
 /** The keywords of RFC 2253. Any other attribute, such as emailAddress, is written as its OID and its encoding in hexadecimal. */
 const keywords = new Map([

@@ -1,17 +1,15 @@
 /** Turns the contents of the stores into a secure context, or says which file is unusable and why. */
 import { constants, type KeyObject, type X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { type Anchor, unrestrictedAnchor } from '@quorate/client/node/certificates/anchor'
+import { allowsRole, isValidNow } from '@quorate/client/node/certificates/certificate-fields'
 import {
-  allowsRole,
-  type Anchor,
   identitiesOf,
   type Identity,
   identityFor,
   identityOptions,
-  isValidNow,
-  type Trust,
-  unrestrictedAnchor,
-} from '@quorate/client/internal-tls'
+} from '@quorate/client/node/certificates/identities'
+import type { Trust } from '@quorate/client/node/certificates/trust-paths'
 import { readStore } from '../key-stores/read-store.ts'
 import {
   readRevocationLists,

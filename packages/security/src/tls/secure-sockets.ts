@@ -1,8 +1,9 @@
 /** Starts TLS on an open connection, with this server's certificate for that role. `assertTrusted` reports the result of verification. */
 import type { Duplex } from 'node:stream'
 import { connect, TLSSocket } from 'node:tls'
-import { sniName, verifyAgain } from '@quorate/client/internal-tls'
-import type { TlsConfig } from '@quorate/config/internal'
+import { verifyAgain } from '@quorate/client/node/certificates/second-verification'
+import { sniName } from '@quorate/client/node/tls-transport'
+import type { TlsConfig } from '@quorate/config/security/tls-config'
 import type { LoadedCredentials } from './load-credentials.ts'
 
 export type TlsContexts = Pick<

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
-import type { KerberosConfig } from '@quorate/config/internal'
+import type { KerberosConfig } from '@quorate/config/security/kerberos-config'
 import { principalMapping } from '../../src/kerberos/principal-mapping.ts'
 
 const short = { removesHost: true, removesRealm: true }

@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate as settled } from 'node:timers/promises'
-import type { Dialling, PeerLink, PeerLinkListener, PeerPort } from '@quorate/consensus'
-import { encodeElectionHello, encodeQuorumAuthPacket } from '@quorate/protocol'
+import type { PeerPort } from '@quorate/consensus/engine/engine'
+import type { Dialling, PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import { encodeElectionHello } from '@quorate/protocol/peer/election-hello'
+import { encodeQuorumAuthPacket } from '@quorate/protocol/peer/quorum-auth-packet'
 import {
   handshakesMax,
   type PeerLogins,

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { digestMd5Proofs, parseDigestMd5Directives, quoteDigestMd5Value } from '@quorate/protocol'
+import {
+  digestMd5Proofs,
+  parseDigestMd5Directives,
+  quoteDigestMd5Value,
+} from '@quorate/protocol/sasl/digest-md5'
 import * as fc from 'fast-check'
 import { digestMd5Client, DigestMd5Server, md5 } from '../../src/sasl/digest-md5.ts'
 import { jaasSection, parseJaas } from '../../src/sasl/jaas.ts'

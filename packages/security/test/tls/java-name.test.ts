@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { describe, it } from 'node:test'
 import { DevelopmentCa } from '../../src/development-ca.ts'
-import { Asn1 } from '@quorate/client/internal-tls'
+import { Asn1 } from '@quorate/client/node/certificates/asn1'
 import { javaDistinguishedName, javaName } from '../../src/tls/java-name.ts'
 import { awkwardNames } from './awkward-names.ts'
 

@@ -6,7 +6,7 @@ import { type AddressInfo, connect as connectTcp, createServer, type Socket } fr
 import { Duplex } from 'node:stream'
 import { describe, it, type TestContext } from 'node:test'
 import { connect, type ConnectionOptions, createSecureContext, TLSSocket } from 'node:tls'
-import { connectTls } from '@quorate/client/internal-tls'
+import { connectTls } from '@quorate/client/node/certificates/second-verification'
 import type { IssuedCertificate } from '../../src/development-ca.ts'
 import { HttpsAcceptor } from '../../src/tls/https-acceptor.ts'
 import {

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { it } from 'node:test'
 import { connect, TLSSocket } from 'node:tls'
-import { verifyClient } from '../../src/tls/index.ts'
+import { verifyClient } from '../../src/tls/client-certificate.ts'
 import { ca, client, Stores } from './credentials-fixture.ts'
 
 it('verifyClient gives its caller the chain that the client has presented', async (t) => {

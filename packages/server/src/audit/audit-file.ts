@@ -16,8 +16,9 @@ import {
   writeSync,
 } from 'node:fs'
 import { dirname } from 'node:path'
-import { absolutePath, type AuditConfig } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
+import type { AuditConfig } from '@quorate/config/security/security-config'
+import { absolutePath } from '@quorate/config/storage/paths'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import { makeDurableDirectory } from '../disk/durable-directory.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'

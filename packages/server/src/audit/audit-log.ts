@@ -1,9 +1,9 @@
 /** The audit log of one server: a line of tab-separated `name=value` fields for each event, as in Apache ZooKeeper. */
 import { userInfo } from 'node:os'
-import type { AuditConfig } from '@quorate/config/internal'
-import { printableText } from '@quorate/log'
-import { ifReadable } from '@quorate/protocol/internal'
-import type { AuditEvent } from '@quorate/replica'
+import type { AuditConfig } from '@quorate/config/security/security-config'
+import { printableText } from '@quorate/log/tools/printable-text'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import type { AuditEvent } from '@quorate/replica/audit/audit-event'
 import type { LogSink } from '../logging/server-log.ts'
 import { AuditFile } from './audit-file.ts'
 

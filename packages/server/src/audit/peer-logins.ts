@@ -1,5 +1,5 @@
 /** Counts and audits the failed logins of peers and joining servers. */
-import type { AccessState } from '@quorate/replica/internal'
+import type { AccessState } from '@quorate/replica/access/access-state'
 import type { AuditLog } from './audit-log.ts'
 
 interface LoginRecords {

@@ -1,7 +1,7 @@
 /** The in-process superuser client through which features change the ensemble. Import it only from code that is loaded on demand. */
 import type { Transport } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
-import { realTimeWorld } from '@quorate/client/internal'
+import { realTimeWorld } from '@quorate/client/node/node-world'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'
 
 /** A call fails after this long, for example while there is no leader. */

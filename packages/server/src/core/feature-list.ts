@@ -3,7 +3,7 @@
  *
  * 1. No two features answer the same question or provide the same service.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { answerFrom, type Questions } from '../ensemble/peer-questions.ts'
 import type { Feature, FeatureServices, FeatureWith } from './feature.ts'
 import type { ServerObservers } from './server-observers.ts'

@@ -1,7 +1,9 @@
 /** The seam between a server's core and its features. The core calls a feature only through these interfaces (ADR 91). */
-import type { BackupStatus } from '@quorate/backup'
-import type { Agent, LoadAgent } from '@quorate/cluster'
-import type { ForgetHandler, Measurements } from '@quorate/replica/internal'
+import type { BackupStatus } from '@quorate/backup/schedule/backup-status'
+import type { Agent } from '@quorate/cluster/agent/agent'
+import type { LoadAgent } from '@quorate/cluster/load/load-agent'
+import type { ForgetHandler } from '@quorate/replica/access/forgotten-paths'
+import type { Measurements } from '@quorate/replica/monitoring/metric-set'
 import type { Questions } from '../ensemble/peer-questions.ts'
 import type { TransferOutcome } from '../four-letter-words/keeper-control.ts'
 import type { ServerObserver } from './server-observers.ts'

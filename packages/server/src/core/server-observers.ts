@@ -1,8 +1,10 @@
 /** Passes the events of a server's core to the features that observe them. */
-import type { ServerConfig } from '@quorate/config'
-import type { Membership, Role } from '@quorate/consensus'
-import type { ServiceObserver, TermObserver } from '@quorate/replica'
-import type { RequestTracer } from '@quorate/replica/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { Role } from '@quorate/consensus/engine/terms'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { TermObserver } from '@quorate/replica/composition/server-driver'
+import type { ServiceObserver } from '@quorate/replica/monitoring/service-observer'
+import type { RequestTracer } from '@quorate/replica/front/request-tracer'
 import type { LogLine } from '../logging/server-log.ts'
 
 type ClientEvents = Omit<ServiceObserver, 'slowRequestMs' | 'tracer' | 'sessionResumed'>

@@ -1,7 +1,7 @@
 /** What the core calls if tracing is on. These calls are on the request path, so they do not go through the list of features. */
-import type { Zxid } from '@quorate/protocol'
-import type { TermObserver } from '@quorate/replica'
-import type { RequestTracer } from '@quorate/replica/internal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { TermObserver } from '@quorate/replica/composition/server-driver'
+import type { RequestTracer } from '@quorate/replica/front/request-tracer'
 
 /** Follows the transactions of one replica. */
 export interface TxnTracer extends TermObserver {

@@ -17,9 +17,10 @@ import type {
   Done,
   Reply,
   WritableFile,
-} from '@quorate/log'
-import { CallsInFlight, inBackground, replyOf, whenRead } from '@quorate/log/internal'
-import { assertInvariant } from '@quorate/protocol'
+} from '@quorate/log/disk/disk'
+import { CallsInFlight, inBackground, replyOf } from '@quorate/log/disk/background'
+import { whenRead } from '@quorate/log/disk/fetched-disk'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { reserveDescriptors, withDescriptor } from '../network/descriptor-reserve.ts'
 import { isDirectorySyncUnsupported } from './durable-directory.ts'
 import { inPoolShare } from './pool-shares.ts'

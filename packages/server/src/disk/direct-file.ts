@@ -7,9 +7,11 @@
  * 3. Preallocated zeros are only counted, not buffered. They are therefore the only writes allowed while a sync uses the buffer.
  */
 import { constants, ftruncateSync, openSync, write, writeSync } from 'node:fs'
-import { type DiskFile, type Done, handOver, unsyncedBytesMax } from '@quorate/log'
-import { preallocationStepMax } from '@quorate/log/internal'
-import { assertInvariant } from '@quorate/protocol'
+import type { DiskFile, Done } from '@quorate/log/disk/disk'
+import { handOver } from '@quorate/log/disk/steps'
+import { unsyncedBytesMax } from '@quorate/log/txn-log/log-format'
+import { preallocationStepMax } from '@quorate/log/txn-log/preallocation'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
 import { isDiskFull } from './disk-full.ts'
 import type { SyncMode, SyncOptions } from './sync-mode.ts'

@@ -12,16 +12,10 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs'
-import {
-  type Disk,
-  type DiskFile,
-  type Done,
-  handOver,
-  type Step,
-  type WriteOptions,
-} from '@quorate/log'
-import { replyOf } from '@quorate/log/internal'
-import { unlessCode } from '@quorate/protocol/internal'
+import type { Disk, DiskFile, Done, WriteOptions } from '@quorate/log/disk/disk'
+import { handOver, type Step } from '@quorate/log/disk/steps'
+import { replyOf } from '@quorate/log/disk/background'
+import { unlessCode } from '@quorate/protocol/platform/if-readable'
 import {
   closeDescriptor,
   reserveDescriptors,

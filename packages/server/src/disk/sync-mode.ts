@@ -1,6 +1,6 @@
 /** Runs an fsync on this thread or on another one, and chooses between the two. */
 import { fsync, fsyncSync } from 'node:fs'
-import type { Done } from '@quorate/log'
+import type { Done } from '@quorate/log/disk/disk'
 
 /**
  * How an fsync runs. `blocking` blocks the event loop until the disk is done, which has the least overhead and is best with few writers.

@@ -3,7 +3,7 @@
  * cannot connect waits a second, and one that is disconnected starts a new election. So early connections are paused until this server has
  * decided: they are admitted if it leads, and closed if it follows.
  */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 
 /** Matches how long an Apache learner tries to connect: five attempts, one second apart. */
 const waitMs = 5_000

@@ -1,18 +1,17 @@
 /** The parts that a server has only as a member of an ensemble: its membership, its peer ports and its connections to peers. */
-import type { ProofWatch } from '@quorate/cluster/internal'
-import type { EnsembleConfig, ServerConfig } from '@quorate/config'
-import {
-  engineDefaults,
-  type LogCode,
-  type Member,
-  type Membership,
-  type MembershipStore,
-  type PeerPort as PortName,
-} from '@quorate/consensus'
-import { versionDirectory } from '@quorate/log'
-import { isNewServer } from '@quorate/log/internal'
-import { ifReadable } from '@quorate/protocol/internal'
-import type { EnsembleParts } from '@quorate/replica'
+import type { ProofWatch } from '@quorate/cluster/peer-proof/proof-watch'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { PeerPort as PortName } from '@quorate/consensus/engine/engine'
+import { engineDefaults } from '@quorate/consensus/engine/engine-options'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { isNewServer } from '@quorate/log/damage/discard-marker'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import type { EnsembleParts } from '@quorate/replica/member/ensemble-deployment'
 import { blockingDisk } from '../disk/node-disk.ts'
 import type { ServerObserver } from '../core/server-observers.ts'
 import { monotonicMs } from '../event-loop/timers.ts'

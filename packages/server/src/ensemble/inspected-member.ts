@@ -1,6 +1,6 @@
 /** The view of an ensemble member that the four-letter words use. */
-import type { EngineStatus } from '@quorate/consensus'
-import type { MemberState } from '@quorate/replica'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
+import type { MemberState } from '@quorate/replica/composition/server-replica'
 import type {
   EnsembleView,
   LeadingView,

@@ -3,8 +3,8 @@
  * addresses of members that it has never dialled.
  */
 import { isIP } from 'node:net'
-import type { NameService } from '@quorate/client/internal'
-import type { MembershipStore } from '@quorate/consensus'
+import type { NameService } from '@quorate/client/node/host-resolver'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
 
 const intervalMs = 30_000
 /** The minimum interval, which bounds the lookups that incoming connections can cause. */

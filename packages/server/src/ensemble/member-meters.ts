@@ -1,6 +1,6 @@
 /** Counts the elections, outages and learner synchronisations of an ensemble member, as ZooKeeper's metrics define them. */
-import type { MemberState } from '@quorate/replica'
-import { counter, type MetricSet, metricSet, summary } from '@quorate/replica/internal'
+import type { MemberState } from '@quorate/replica/composition/server-replica'
+import { counter, metricSet, type MetricSet, summary } from '@quorate/replica/monitoring/metric-set'
 import { Summary } from '../monitoring/server-meters.ts'
 import type { Outage } from './quorum-alarm.ts'
 

@@ -2,7 +2,8 @@
  * The ports of a member: election, quorum, client and, if followers serve observers, observer master. When a reconfiguration changes an
  * address, the port is rebound while the server runs.
  */
-import type { HostPort, Member } from '@quorate/consensus'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type {
   BoundAddress,
   ClientPort,

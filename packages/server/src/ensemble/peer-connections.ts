@@ -1,19 +1,19 @@
 /** Dials the ports of other servers for the engine, and hands it the connections that other servers open. */
 import type { NetConnectOpts, Socket } from 'node:net'
-import type { ProofGate } from '@quorate/cluster/internal'
-import type { EnsembleConfig } from '@quorate/config'
+import type { ProofGate } from '@quorate/cluster/peer-proof/proof-gate'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
+import type { PeerPort } from '@quorate/consensus/engine/engine'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
 import type {
   Dialling,
   DialListener,
-  HostPort,
-  MembershipStore,
   PeerLink,
   PeerLinkListener,
-  PeerPort,
-} from '@quorate/consensus'
-import type { PartitionNode } from '@quorate/partition'
-import type { ServerReplica } from '@quorate/replica'
-import type { PeerAuthentication } from '@quorate/security/internal'
+} from '@quorate/consensus/engine/peer-link'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import type { PartitionNode } from '@quorate/partition/hosting/partition-node'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { PeerAuthentication } from '@quorate/security/peer-sasl/peer-authentication'
 import type { Machine } from '../machine.ts'
 import { PeerDial } from '../network/peer-ports/peer-dial.ts'
 import type { Enter } from '../network/peer-ports/peer-socket-link.ts'

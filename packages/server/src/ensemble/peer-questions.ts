@@ -14,14 +14,14 @@
  * After the line `?quorate/1 {"link":"changes"}`, the connection belongs to two replicas that exchange retained changes. A server that
  * does not know this line closes the connection without logging anything.
  */
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
 import type {
   Dialling,
   DialListener,
-  MembershipStore,
   PeerLink,
   PeerLinkListener,
-} from '@quorate/consensus'
-import { parseJson } from '@quorate/protocol/internal'
+} from '@quorate/consensus/engine/peer-link'
+import { parseJson } from '@quorate/protocol/platform/json'
 import type { Enter } from '../network/peer-ports/peer-socket-link.ts'
 
 /**

@@ -1,7 +1,9 @@
 /** Logs each term (a period in which this member serves under one leader), and keeps its statistics for the four-letter words. */
-import type { LogCode, Role } from '@quorate/consensus'
-import type { ServerReplica, TermObserver } from '@quorate/replica'
-import { counter, type MetricSet, metricSet } from '@quorate/replica/internal'
+import type { Role } from '@quorate/consensus/engine/terms'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { TermObserver } from '@quorate/replica/composition/server-driver'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import { counter, metricSet, type MetricSet } from '@quorate/replica/monitoring/metric-set'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { MemberMeters } from './member-meters.ts'

@@ -7,7 +7,7 @@
  * iteration later. A stall can also happen in the middle of an iteration, after the poll.
  */
 import { performance } from 'node:perf_hooks'
-import type { Appointment } from '@quorate/consensus'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
 
 /** A timer that fires later than this indicates a process stall. */
 const stallMs = 100

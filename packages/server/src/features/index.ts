@@ -1,6 +1,6 @@
 /** The list of a server's features. They start in this order and stop in reverse, and each can use the views of those before it. */
-import type { LiveConfig } from '@quorate/config/internal'
-import { type MetricSet, metricSet } from '@quorate/replica/internal'
+import type { LiveConfig } from '@quorate/config/reload/live-config'
+import { metricSet, type MetricSet } from '@quorate/replica/monitoring/metric-set'
 import { type CoreOptions, ServerCore } from '../core/server-core.ts'
 import { autopilotFeature, type AutopilotView } from './autopilot/feature.ts'
 import { autopilotMetrics } from './autopilot/metrics.ts'

@@ -1,5 +1,5 @@
 /** The word `admn`, which tells the `quorate` command which server answers, where its admin port is, and how far back an undo reaches. Its answer is one line of JSON. */
-import type { AdminConfig } from '@quorate/config'
+import type { AdminConfig } from '@quorate/config/admin/admin-config'
 import type { MemberReach } from '../monitoring/undo-reach.ts'
 import { srvrAnswer } from './answer.ts'
 import type { InspectedServer } from './inspected-server.ts'

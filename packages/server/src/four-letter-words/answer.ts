@@ -1,5 +1,5 @@
 /** Answers a four-letter word. The connection is closed after the answer. */
-import type { FourLetterWord, KeeperWord } from '@quorate/config/internal'
+import type { FourLetterWord, KeeperWord } from '@quorate/config/admin/words'
 import { autopilotReport, type AutopilotSource } from './autopilot-word.ts'
 import { cons, crst } from './connection-words.ts'
 import { dump, type TextParts, watchReport } from './list-words.ts'

@@ -1,5 +1,5 @@
 /** The word `auto`: the state of autopilot as one line of JSON. `GET /v1/autopilot` returns the same object. */
-import type { AutopilotStatus } from '@quorate/cluster'
+import type { AutopilotStatus } from '@quorate/cluster/agent/autopilot-status'
 
 export interface AutopilotSource {
   readonly autopilot?: { status(): AutopilotStatus } | undefined

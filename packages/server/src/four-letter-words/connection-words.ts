@@ -1,6 +1,7 @@
 /** The words about connections: cons and crst; `stat` lists them briefly too. */
-import { formatZxid, OpCode } from '@quorate/protocol'
-import type { ConnectionView } from '@quorate/replica'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import type { ConnectionView } from '@quorate/replica/monitoring/inspection'
 import type { InspectedServer, ListedConnection } from './inspected-server.ts'
 
 /** The abbreviations that Apache ZooKeeper shows for a connection's last request. */

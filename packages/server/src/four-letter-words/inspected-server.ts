@@ -1,8 +1,14 @@
 /** The server state that the four-letter words read. */
-import type { BackupStatus } from '@quorate/backup'
-import type { ConsensusName, Member } from '@quorate/consensus'
-import type { SessionId, Zxid } from '@quorate/protocol'
-import type { ConnectionView, ServerView, SessionsView, WatchesView } from '@quorate/replica'
+import type { BackupStatus } from '@quorate/backup/schedule/backup-status'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import type {
+  ConnectionView,
+  ServerView,
+  SessionsView,
+  WatchesView,
+} from '@quorate/replica/monitoring/inspection'
 import type { DataProblem } from '../monitoring/data-problems.ts'
 
 /** A connection of the client port, whether it has a session or not. */

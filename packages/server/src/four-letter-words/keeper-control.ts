@@ -6,10 +6,10 @@
  * 3. A snapshot is taken only if purging limits the space of old ones.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ServerConfig } from '@quorate/config'
-import type { KeeperControlWord } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { KeeperControlWord } from '@quorate/config/admin/words'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LogSink } from '../logging/server-log.ts'
 import type { RequestedSnapshots } from '../storage/requested-snapshots.ts'
 import type { InspectedServer } from './inspected-server.ts'

@@ -1,7 +1,7 @@
 /** Answers the words of ClickHouse Keeper, in Keeper's format. A zxid stands for a log index, and its epoch for the term. */
-import type { KeeperWord } from '@quorate/config/internal'
-import { epochOf } from '@quorate/protocol'
-import { keeperApiVersion } from '@quorate/replica/internal'
+import type { KeeperWord } from '@quorate/config/admin/words'
+import { epochOf } from '@quorate/protocol/txn/zxid'
+import { keeperApiVersion } from '@quorate/replica/keeper/keeper-flags'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import { notServing, notWhitelisted } from './answer.ts'
 import { KeeperControl, type KeeperControlParts } from './keeper-control.ts'

@@ -1,5 +1,9 @@
 /** The words that list watches and sessions: wchs, wchc, wchp and dump. As in Apache ZooKeeper, only data and exists watches count. */
-import type { SessionIdsByExpiry, SessionsView, WatchesView } from '@quorate/replica'
+import type {
+  SessionIdsByExpiry,
+  SessionsView,
+  WatchesView,
+} from '@quorate/replica/monitoring/inspection'
 import type { EphemeralListing, InspectedServer, ListedConnection } from './inspected-server.ts'
 import { javaSocketAddress } from './connection-words.ts'
 import { javaDate } from './java-text.ts'

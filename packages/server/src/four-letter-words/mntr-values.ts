@@ -1,5 +1,5 @@
 /** Formats measured metrics as the values of `mntr`. */
-import { type Measurements, mntrSamples, type Totals } from '@quorate/replica/internal'
+import { type Measurements, mntrSamples, type Totals } from '@quorate/replica/monitoring/metric-set'
 import { javaAverage } from './java-text.ts'
 
 type MntrValue = readonly [name: string, value: string | number]

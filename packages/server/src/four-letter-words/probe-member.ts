@@ -1,10 +1,11 @@
 /** Asks a server, Quorate or Apache ZooKeeper, for its state with four-letter words. `srvr` is enabled on every server. */
 import { connect } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
-import { hostResolver } from '@quorate/client/internal'
-import type { FourLetterWord } from '@quorate/config/internal'
-import type { EngineName } from '@quorate/consensus'
-import { counterOf, epochOf, type HostPort, type Zxid } from '@quorate/protocol'
+import { hostResolver } from '@quorate/client/node/host-resolver'
+import type { FourLetterWord } from '@quorate/config/admin/words'
+import type { EngineName } from '@quorate/consensus/engine/engine'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { type DataProblem, parseDataLines } from '../monitoring/data-problems.ts'
 import { notServing } from './answer.ts'
 import type { ServerMode } from './inspected-server.ts'
@@ -185,7 +186,10 @@ export async function askWord(
     const socket =
       tls === undefined
         ? connect(target)
-        : (await import('@quorate/client/internal-tls')).connectTls({ ...tls, ...target })
+        : (await import('@quorate/client/node/certificates/second-verification')).connectTls({
+            ...tls,
+            ...target,
+          })
     const timer = setTimeout(
       () => socket.destroy(new Error(`no answer within ${timeoutMs} ms`)),
       timeoutMs,

@@ -1,5 +1,5 @@
 /** The words about the server as a whole: srvr, stat, conf, dirs, envi, mntr. */
-import { formatZxid } from '@quorate/protocol'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import { dataLines } from '../monitoring/data-problems.ts'
 import { briefConnection } from './connection-words.ts'
 import type { DirectorySizes, InspectedServer } from './inspected-server.ts'

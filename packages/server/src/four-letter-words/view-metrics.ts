@@ -1,6 +1,6 @@
 /** Apache ZooKeeper's gauges of a serving server. They are read from an `InspectedServer`, which a program may implement itself. */
-import type { ServerView } from '@quorate/replica'
-import { gauge, type MetricSet, metricSet } from '@quorate/replica/internal'
+import type { ServerView } from '@quorate/replica/monitoring/inspection'
+import { gauge, metricSet, type MetricSet } from '@quorate/replica/monitoring/metric-set'
 import type { EnsembleView, InspectedServer } from './inspected-server.ts'
 
 export const leaderMetrics: MetricSet<NonNullable<EnsembleView['leading']>> = metricSet([

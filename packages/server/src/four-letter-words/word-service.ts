@@ -1,5 +1,5 @@
 /** Passes each four-letter word of a running server to the code that answers it. */
-import { type FourLetterWord, isKeeperWord } from '@quorate/config/internal'
+import { type FourLetterWord, isKeeperWord } from '@quorate/config/admin/words'
 import type { FeatureList } from '../core/feature-list.ts'
 import type { ServerInspection } from '../monitoring/server-inspection.ts'
 import { admn } from './admin-word.ts'

@@ -2,7 +2,7 @@
  * The four-letter words: commands of four bytes, sent instead of a first frame and answered with text. Read as a frame
  * length they would be far above any limit, so the two cannot be mixed up.
  */
-import { type FourLetterWord, fourLetterWords, keeperWords } from '@quorate/config/internal'
+import { type FourLetterWord, fourLetterWords, keeperWords } from '@quorate/config/admin/words'
 
 const wordsByCode = new Map<number, FourLetterWord>(
   [...fourLetterWords, ...keeperWords, 'admn' as const].map((word) => [codeOf(word), word]),

@@ -12,25 +12,22 @@
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  type EnrolmentPorts,
-  formatIdentity,
-  type IdentityStore,
-  parseIdentity,
-  type ServerIdentity,
-} from '@quorate/cluster'
-import { decodeConfigText, type EnsembleConfig } from '@quorate/config'
+import type { EnrolmentPorts, IdentityStore } from '@quorate/cluster/join/enrolment'
+import { formatIdentity, parseIdentity, type ServerIdentity } from '@quorate/cluster/join/identity'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
+import { decodeConfigText } from '@quorate/config/sources/config-text'
 import {
   formatNextFile,
-  hasDatabase,
-  identityFileName,
-  membershipFileName,
   nextFilePath,
   parseNextFile,
-} from '@quorate/config/internal'
-import type { Membership } from '@quorate/consensus'
-import { groupsDirectory, rethrow, versionDirectory } from '@quorate/log'
-import { historyEntries, moveAside } from '@quorate/log/internal'
+} from '@quorate/config/membership/dynamic-file'
+import { identityFileName, membershipFileName } from '@quorate/config/membership/membership-files'
+import { hasDatabase } from '@quorate/config/storage/directories'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { groupsDirectory } from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import { historyEntries, moveAside } from '@quorate/log/directory/history-aside'
 import { makeDurableDirectory } from '../disk/durable-directory.ts'
 import { blockingDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'

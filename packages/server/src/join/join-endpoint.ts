@@ -1,16 +1,13 @@
 /** Both directions of the join protocol for one process, with the credentials that its configuration names. */
 import { type Link, nodeWorld, type TlsOptions, tlsTransport } from '@quorate/client'
-import {
-  type AcceptorPorts,
-  type AddressChoice,
-  JoinAcceptor,
-  JoinCaller,
-  type JoinCredential,
-  joinWord,
-} from '@quorate/cluster'
-import { printable } from '@quorate/config/internal'
-import type { LogCode, Membership } from '@quorate/consensus'
-import type { TlsCredentials } from '@quorate/security/tls'
+import { type AcceptorPorts, JoinAcceptor } from '@quorate/cluster/join/acceptor'
+import type { AddressChoice } from '@quorate/cluster/join/addresses'
+import { JoinCaller } from '@quorate/cluster/join/caller'
+import { type JoinCredential, joinWord } from '@quorate/cluster/join/wire'
+import { printable } from '@quorate/config/problems/config-problem'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { TlsCredentials } from '@quorate/security/tls/credentials'
 import { monotonicMs, Timers } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { AcceptJoin, JoinConnection } from '../network/client-port/socket-link.ts'

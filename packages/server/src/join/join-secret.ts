@@ -1,8 +1,9 @@
 /** The credentials of the join protocol. */
 import { isUtf8 } from 'node:buffer'
 import { createHmac, randomBytes } from 'node:crypto'
-import type { JoinCredential } from '@quorate/cluster'
-import { describeStrayCharacters, isUtf16 } from '@quorate/config/internal'
+import type { JoinCredential } from '@quorate/cluster/join/wire'
+import { isUtf16 } from '@quorate/config/sources/config-text'
+import { describeStrayCharacters } from '@quorate/config/values/stray-characters'
 import { readSecretFile } from '../secrets/secret-file.ts'
 
 export function credentialOf(secret: Uint8Array): JoinCredential {

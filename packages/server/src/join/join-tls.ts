@@ -2,21 +2,20 @@
 import { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import type { Link, Transport } from '@quorate/client/core'
-import { JoinError } from '@quorate/cluster'
-import { type Membership, membershipOf } from '@quorate/consensus'
-import { describeTlsError } from '@quorate/security'
-import { peerCertificateOf } from '@quorate/security/internal'
+import { JoinError } from '@quorate/cluster/join/join-error'
+import { type Membership, membershipOf } from '@quorate/consensus/quorum/membership'
+import { describeTlsError } from '@quorate/security/tls/tls-errors'
 import {
-  acceptTls,
   assertTrusted,
-  CertificateHosts,
-  dialTls,
   HandshakeAborted,
   handshakeOf,
-  HostAliases,
-  PeerVerifier,
-  type TlsCredentials,
-} from '@quorate/security/tls'
+  peerCertificateOf,
+} from '@quorate/security/peer-tls/handshake'
+import { CertificateHosts } from '@quorate/security/peer-tls/certificate-hosts'
+import { HostAliases } from '@quorate/security/peer-tls/host-aliases'
+import { PeerVerifier } from '@quorate/security/peer-tls/peer-verifier'
+import type { TlsCredentials } from '@quorate/security/tls/credentials'
+import { acceptTls, dialTls } from '@quorate/security/tls/secure-sockets'
 import { certifiedJoinWord } from '../network/client-port/first-bytes.ts'
 import type { JoinConnection } from '../network/client-port/socket-link.ts'
 

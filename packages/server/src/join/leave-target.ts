@@ -1,8 +1,10 @@
 /** What `quorate leave` needs from a server's configuration: its credentials, addresses and identity. */
-import { type LeaveOptions, otherAddresses } from '@quorate/cluster'
-import type { EnsembleConfig, ServerConfig } from '@quorate/config'
-import { isWildcardHost } from '@quorate/protocol'
-import { TlsCredentials } from '@quorate/security/tls'
+import { otherAddresses } from '@quorate/cluster/join/addresses'
+import type { LeaveOptions } from '@quorate/cluster/join/leave'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { isWildcardHost } from '@quorate/protocol/peer/host-port'
+import { TlsCredentials } from '@quorate/security/tls/credentials'
 import { JoinDirectory } from './data-directory.ts'
 import { JoinEndpoint } from './join-endpoint.ts'
 

@@ -1,6 +1,7 @@
 /** The entry points of `quorate leave`. They load the code of joining only when they are called. */
 import type { TlsOptions } from '@quorate/client'
-import type { EnsembleConfig, ServerConfig } from '@quorate/config'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
+import type { ServerConfig } from '@quorate/config/server-config'
 import type { JoinEndpoint } from './join-endpoint.ts'
 import type { LeaveTarget } from './leave-target.ts'
 

@@ -1,13 +1,12 @@
 /** The credentials with which a member or a shadow proves itself on the peer ports. */
 import { createHmac, randomBytes } from 'node:crypto'
+import { ProofGate, type ProofGatePorts } from '@quorate/cluster/peer-proof/proof-gate'
 import {
   type ProofCipher,
-  ProofGate,
-  type ProofGatePorts,
   ProofPolicy,
   type StoredProof,
-} from '@quorate/cluster/internal'
-import type { EnsembleConfig } from '@quorate/config'
+} from '@quorate/cluster/peer-proof/proof-policy'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
 import { PeerSocketLink } from '../network/peer-ports/peer-socket-link.ts'
 import { credentialOf, readJoinSecret } from './join-secret.ts'
 

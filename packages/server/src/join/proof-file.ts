@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { access, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import type { ProofStore, StoredProof } from '@quorate/cluster/internal'
+import type { StoredProof } from '@quorate/cluster/peer-proof/proof-policy'
+import type { ProofStore } from '@quorate/cluster/peer-proof/proof-watch'
 import { syncDirectory } from '../disk/durable-directory.ts'
 import { replaceSecretFile } from '../secrets/secret-file.ts'
 

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { printable } from '@quorate/config/internal'
+import { printable } from '@quorate/config/problems/config-problem'
 import { syncDirectory } from '../disk/durable-directory.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { dataFileMode } from '../disk/file-modes.ts'

@@ -1,18 +1,17 @@
 /** Handles joining and leaving for one server, and outlives the restarts that a full disk causes. Loaded only if `config.join` is set. */
 import { randomUUID } from 'node:crypto'
-import {
-  type ClusterRequest,
-  enrol,
-  type Enrolled,
-  JoinError,
-  type JoinErrorCode,
-  MemberService,
-  type WaitingReply,
-} from '@quorate/cluster'
-import { ProofWatch } from '@quorate/cluster/internal'
-import type { EnrolmentConfig, EnsembleConfig, ServerConfig } from '@quorate/config'
-import { printable } from '@quorate/config/internal'
-import { formatServerLine, type LogCode, type Membership } from '@quorate/consensus'
+import { enrol, type Enrolled } from '@quorate/cluster/join/enrolment'
+import { JoinError, type JoinErrorCode } from '@quorate/cluster/join/join-error'
+import { MemberService } from '@quorate/cluster/join/member-service'
+import type { ClusterRequest, WaitingReply } from '@quorate/cluster/join/messages'
+import { ProofWatch } from '@quorate/cluster/peer-proof/proof-watch'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
+import type { EnrolmentConfig } from '@quorate/config/scaling/join-settings'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { printable } from '@quorate/config/problems/config-problem'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { formatServerLine } from '@quorate/consensus/quorum/server-line'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import { ExitCode, ServerError, type ServerErrorCode } from '../lifecycle/server-error.ts'

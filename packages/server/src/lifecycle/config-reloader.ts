@@ -5,15 +5,13 @@
  * 2. Everything that can fail happens before the first value changes.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { ConfigError, type ConfigErrorCode } from '@quorate/config'
-import {
-  type ConfigChanges,
-  type ConfigReader,
-  type ConfigState,
-  type LiveConfig,
-  planReload,
-} from '@quorate/config/internal'
-import type { LogCode, Membership } from '@quorate/consensus'
+import { ConfigError, type ConfigErrorCode } from '@quorate/config/problems/config-problem'
+import type { ConfigReader } from '@quorate/config/reload/config-reader'
+import type { LiveConfig } from '@quorate/config/reload/live-config'
+import { type ConfigChanges, planReload } from '@quorate/config/reload/reload-plan'
+import type { ConfigState } from '@quorate/config/server-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { LiveSecrets } from '../secrets/live-secrets.ts'

@@ -1,6 +1,7 @@
 /** Decides whether a server that has met damage restarts in its process. A start repairs damage from a checkpoint or from the peers. */
-import { LogError, mayBeDamage } from '@quorate/log'
-import { isDamage } from '@quorate/replica/internal'
+import { LogError } from '@quorate/log/log-error'
+import { mayBeDamage } from '@quorate/log/recovery/stored/open-store'
+import { isDamage } from '@quorate/replica/persistence/damage/verdict'
 import { isDiskFull } from '../disk/disk-full.ts'
 import type { ServerError } from './server-error.ts'
 

@@ -10,9 +10,9 @@
  * Compatibility: on a full disk or an exceeded quota, Quorate keeps serving reads and resumes writes when there is space. ZooKeeper exits
  * and must be restarted.
  */
-import type { ServerConfig } from '@quorate/config'
-import { withSecurePort } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { withSecurePort } from '@quorate/config/security/client-tls-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import type { Releasable } from '../storage/data-lock.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'

@@ -1,4 +1,4 @@
-import { CodedError, recogniseCopies } from '@quorate/protocol/internal'
+import { CodedError, recogniseCopies } from '@quorate/protocol/platform/coded-error'
 import { describeDiskError } from '../disk/disk-full.ts'
 
 /** Process exit codes. They match Apache ZooKeeper's, so existing service definitions and scripts keep working. */

@@ -1,6 +1,7 @@
 /** What a server is built from. */
-import type { ProofWatch } from '@quorate/cluster/internal'
-import type { EnsembleConfig, ServerConfig } from '@quorate/config'
+import type { ProofWatch } from '@quorate/cluster/peer-proof/proof-watch'
+import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
+import type { ServerConfig } from '@quorate/config/server-config'
 import type { LogSink } from '../logging/server-log.ts'
 import type { Machine } from '../machine.ts'
 import type { AcceptJoin } from '../network/client-port/socket-link.ts'

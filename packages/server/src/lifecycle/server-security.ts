@@ -2,11 +2,12 @@
  * The security features of one server. They are opened before its ports and closed after them. A feature that is off is undefined, and
  * its code is not loaded.
  */
-import type { ServerConfig } from '@quorate/config'
-import type { TlsConfig } from '@quorate/config/internal'
-import type { SaslOptions } from '@quorate/replica'
-import type { LiveJaas, PeerAuthenticator } from '@quorate/security/internal'
-import type { HttpsAcceptor } from '@quorate/security/tls'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { TlsConfig } from '@quorate/config/security/tls-config'
+import type { SaslOptions } from '@quorate/replica/replica-options'
+import type { PeerAuthenticator } from '@quorate/security/peer-sasl/peer-authentication'
+import type { LiveJaas } from '@quorate/security/sasl/live-jaas'
+import type { HttpsAcceptor } from '@quorate/security/tls/https-acceptor'
 import { ExitCode, ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { type Machine, thisMachine } from '../machine.ts'
@@ -87,8 +88,9 @@ async function openAll(
  */
 export async function openHttps(config: TlsConfig, log: LogSink): Promise<HttpsAcceptor> {
   try {
-    const tls = await import('@quorate/security/tls')
-    return new tls.HttpsAcceptor(await tls.TlsCredentials.open(config, log))
+    const { HttpsAcceptor } = await import('@quorate/security/tls/https-acceptor')
+    const { TlsCredentials } = await import('@quorate/security/tls/credentials')
+    return new HttpsAcceptor(await TlsCredentials.open(config, log))
   } catch (cause) {
     throw unusable(cause)
   }
@@ -133,7 +135,8 @@ async function openFeatures(
     opened.push(clientTls)
   }
 
-  const jaas = config.jaas && (await import('@quorate/security/client-sasl')).openJaas(config.jaas)
+  const jaas =
+    config.jaas && (await import('@quorate/security/sasl/client-sasl')).openJaas(config.jaas)
   const peers = await openPeerSecurity(config, log, jaas)
   opened.push(peers)
   const { peerTls, peerSasl } = peers
@@ -143,7 +146,7 @@ async function openFeatures(
     (config.jaas ?? config.clientSasl?.sectionName) !== undefined ||
     config.enforceAuthSchemes.includes('sasl')
   const clientSasl = mentionsSasl
-    ? await (await import('@quorate/security/client-sasl')).openClientSasl(config, log, jaas)
+    ? await (await import('@quorate/security/sasl/client-sasl')).openClientSasl(config, log, jaas)
     : undefined
 
   const sessionKeys = new SessionKeys(config, machine)
@@ -166,7 +169,10 @@ export async function openPeerSecurity(
     peerTls =
       tls && (await (await import('../network/peer-ports/peer-tls.ts')).openPeerTls(tls, log))
     const peerSasl =
-      sasl && (await (await import('@quorate/security/peer-sasl')).openPeerSasl(sasl, config, jaas))
+      sasl &&
+      (await (
+        await import('@quorate/security/peer-sasl/peer-sasl')
+      ).openPeerSasl(sasl, config, jaas))
     return { peerTls, peerSasl, close: () => peerTls?.close() }
   } catch (cause) {
     peerTls?.close()

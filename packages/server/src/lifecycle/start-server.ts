@@ -1,5 +1,5 @@
 /** Starts a server that keeps running on a full disk. */
-import { assignLive } from '@quorate/config/internal'
+import { assignLive } from '@quorate/config/reload/live-config'
 import type { ServerJoin } from '../join/server-join.ts'
 import { DiskFullSupervisor, type SupervisorOptions } from './disk-full-supervisor.ts'
 import type { RunningServer } from './running-server.ts'

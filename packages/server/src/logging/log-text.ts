@@ -1,6 +1,6 @@
 /** Formats a log event as one line of text, for a person who reads the log. */
 import { styleText } from 'node:util'
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 
 type Style = Parameters<typeof styleText>[0]
 

@@ -10,8 +10,9 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname } from 'node:path'
-import { closing, type Done, handOver, inSteps } from '@quorate/log'
-import { unlessCode } from '@quorate/protocol/internal'
+import type { Done } from '@quorate/log/disk/disk'
+import { closing, handOver, inSteps } from '@quorate/log/disk/steps'
+import { unlessCode } from '@quorate/protocol/platform/if-readable'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
 import { syncNames } from '../disk/durable-directory.ts'
 import { syncDescriptor, type SyncMode } from '../disk/sync-mode.ts'

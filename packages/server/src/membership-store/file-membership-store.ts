@@ -10,23 +10,25 @@
  * A failed write is logged and the change stays in effect. Its transaction is in the log, and is replayed after a restart.
  */
 import {
-  absolutePath,
-  ConfigError,
-  decodeConfigText,
-  dynamicFileOf,
   dynamicFilePath,
-  editConfigBytes,
-  editZooCfg,
   formatDynamicFile,
   formatNextFile,
-  type MembershipFiles,
   type MembershipText,
   nextFilePath,
   parseDynamicFile,
   parseNextFile,
-} from '@quorate/config/internal-files'
-import type { LogCode, Membership, MembershipStore } from '@quorate/consensus'
-import { type Done, inSteps, type Step, StepQueue } from '@quorate/log'
+} from '@quorate/config/membership/dynamic-file'
+import type { MembershipFiles } from '@quorate/config/membership/membership-files'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import { decodeConfigText, editConfigBytes } from '@quorate/config/sources/config-text'
+import { editZooCfg } from '@quorate/config/sources/zoo-cfg-edit'
+import { dynamicFileOf } from '@quorate/config/storage/path-readings'
+import { absolutePath } from '@quorate/config/storage/paths'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { Done } from '@quorate/log/disk/disk'
+import { inSteps, type Step, StepQueue } from '@quorate/log/disk/steps'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import type { LogLine } from '../logging/server-log.ts'
 import { type ConfigurationDisk, blockingConfigurationDisk } from './configuration-disk.ts'

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { freemem, totalmem } from 'node:os'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { CgroupLimit, type FileReads, mountInfoPath } from './cgroup-limit.ts'
 import { KernelFiles } from './kernel-files.ts'
 

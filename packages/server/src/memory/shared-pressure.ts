@@ -1,5 +1,5 @@
 /** The memory level of one server, in memory that its threads share. The highest level of any thread applies to all. */
-import type { MemoryPressure } from '@quorate/replica/internal'
+import type { MemoryPressure } from '@quorate/replica/memory/memory-pressure'
 import type { MemoryBudget } from './memory-budget.ts'
 
 /** At `low` the server warns, and at `full` it also refuses new load. */

@@ -1,15 +1,10 @@
 /** Collects the metrics of a server's core, and declares those about the server as a whole. */
-import { partitionMetrics } from '@quorate/partition/internal-metrics'
-import type { ServerReplica } from '@quorate/replica'
-import {
-  accessMetrics,
-  frontMetrics,
-  gauge,
-  MetricSet,
-  metricSet,
-  replicaCounts,
-  secondsOf,
-} from '@quorate/replica/internal'
+import { partitionMetrics } from '@quorate/partition/hosting/partition-metrics'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import { accessMetrics } from '@quorate/replica/access/access-metrics'
+import { frontMetrics } from '@quorate/replica/front/front-stats'
+import { gauge, metricSet, MetricSet, secondsOf } from '@quorate/replica/monitoring/metric-set'
+import { replicaCounts } from '@quorate/replica/monitoring/replica-stats'
 import { electionMetrics, type MemberMeters } from '../ensemble/member-meters.ts'
 import type { InspectedServer } from '../four-letter-words/inspected-server.ts'
 import { servingEnsembleOf } from '../four-letter-words/view-metrics.ts'

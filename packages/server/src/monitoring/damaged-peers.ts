@@ -2,7 +2,7 @@
  * Asks absent members for the state of their data. A member without a leader finds the voters that cannot vote because they are damaged,
  * so that any server can say why it waits. A leader finds the members that stay out because they have another history.
  */
-import type { EngineStatus } from '@quorate/consensus'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import { type DataProblem, parseDataLines } from './data-problems.ts'
 

@@ -4,7 +4,7 @@
  *
  *     line = "Data: " state " server=" id [" group=" id] [the fields of two-histories.ts]
  */
-import type { ServerReplica } from '@quorate/replica'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
 import {
   describeChoices,
   describeHistories,

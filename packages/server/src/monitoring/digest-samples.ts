@@ -1,5 +1,6 @@
-import { lowHalf, type Zxid } from '@quorate/protocol'
-import type { HistoryObserver } from '@quorate/replica'
+import { lowHalf } from '@quorate/protocol/jute/bytes'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { HistoryObserver } from '@quorate/replica/composition/server-driver'
 import { Recent } from './recent.ts'
 import type { TxnTracer } from '../core/tracer.ts'
 

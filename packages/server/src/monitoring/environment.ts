@@ -1,7 +1,7 @@
 /** Describes the process's environment for `envi` and `mntr`. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as os from 'node:os'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
 /** Java's names for Node's architectures. */
 const javaArchitectures: Readonly<Record<string, string>> = {

@@ -1,6 +1,12 @@
 /** What monitoring reports about the files of a server. It is measured in the disk's background. */
 import { stat } from 'node:fs/promises'
-import { directorySizes, type Disk, listLogs, listSnapshots, versionDirectory } from '@quorate/log'
+import {
+  directorySizes,
+  listLogs,
+  listSnapshots,
+  versionDirectory,
+} from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
 import { readInBackground } from '../disk/background-files.ts'
 import { inPoolShare } from '../disk/pool-shares.ts'
 import type { DirectorySizes, FileRange } from '../four-letter-words/inspected-server.ts'

@@ -4,9 +4,9 @@
  * 1. The sum of a counter never falls, although a replica may leave or restart its count. Prometheus would mistake that for a reset.
  */
 import { isMainThread } from 'node:worker_threads'
-import type { Progress } from '@quorate/consensus/internal'
-import type { GroupId } from '@quorate/partition'
-import type { Zxid } from '@quorate/protocol'
+import type { Progress } from '@quorate/consensus/quorum/progress-watch'
+import type { GroupId } from '@quorate/partition/model/records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { monotonicMs } from '../event-loop/timers.ts'
 import { type DataState, dataStateOf } from './data-problems.ts'
 import { type Digest, DigestSamples } from './digest-samples.ts'

@@ -6,15 +6,14 @@ import {
   type Measured,
   type Metric,
   type MetricOptions,
-  type MetricSet,
   metricSet,
-  replicaCounts,
+  type MetricSet,
   secondsOf,
-  storeDiskBytes,
-  storeWriteStalls,
   summary,
   type Totals,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/monitoring/metric-set'
+import { replicaCounts } from '@quorate/replica/monitoring/replica-stats'
+import { storeDiskBytes, storeWriteStalls } from '@quorate/replica/persistence/stored/store-metrics'
 import type { ReportedGroup } from './group-figures.ts'
 import { figureOf } from './replica-figures.ts'
 import { serverCounts } from './server-meters.ts'

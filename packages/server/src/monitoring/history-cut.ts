@@ -1,7 +1,7 @@
 /** Finds the present place in the history of each group. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Zxid } from '@quorate/protocol'
-import type { HistoryCut } from '@quorate/replica/internal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { HistoryCut } from '@quorate/replica/access/access-rules'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import type { ServerInspection } from './server-inspection.ts'
 

@@ -2,7 +2,7 @@
  * The ways around the grants: which ones a server leaves open, and the list for a whole ensemble. `srvr` shows them without a login, so
  * each must be something that a connection to the port in question reveals anyway.
  */
-import type { ServerConfig } from '@quorate/config'
+import type { ServerConfig } from '@quorate/config/server-config'
 
 export interface OpenRisk {
   readonly code: string

@@ -1,19 +1,20 @@
 /** The measurements of one replica, as plain data that can cross threads. A partitioned server adds up those of its replicas. */
-import type { ServerConfig } from '@quorate/config'
-import { assertInvariant } from '@quorate/protocol'
-import type { HistogramView, ServerReplica } from '@quorate/replica'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { HistogramView } from '@quorate/replica/monitoring/histogram'
+import { journalMetrics } from '@quorate/replica/change-journal/journal-metrics'
+import { termMetrics } from '@quorate/replica/composition/term-metrics'
 import {
   countMetrics,
   gauge,
-  journalMetrics,
   type MetricDeclaration,
-  MetricSet,
   metricSet,
+  MetricSet,
   mntrNameOf,
-  storeMetrics,
   summary,
-  termMetrics,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/monitoring/metric-set'
+import { storeMetrics } from '@quorate/replica/persistence/stored/store-metrics'
 import { type TermRecord, transactionMetrics } from '../ensemble/term-record.ts'
 import { serverCounts, type ServerMeters, type SummaryView } from './server-meters.ts'
 

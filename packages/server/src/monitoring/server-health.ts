@@ -1,8 +1,8 @@
 /** Decides whether the server is ready and how many servers can fail. Probes, four-letter words, metrics and the API all use it. */
-import type { Agent } from '@quorate/cluster'
-import { HierarchicalQuorums } from '@quorate/consensus'
-import { ensembleTolerance, type GroupHealth, rootHealthOf } from '@quorate/consensus/internal'
-import type { PartitionNode } from '@quorate/partition'
+import type { Agent } from '@quorate/cluster/agent/agent'
+import { HierarchicalQuorums } from '@quorate/consensus/quorum/hierarchical-quorums'
+import { ensembleTolerance, type GroupHealth, rootHealthOf } from '@quorate/consensus/quorum/health'
+import type { PartitionNode } from '@quorate/partition/hosting/partition-node'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { HealthView, NotReadyCode } from '../four-letter-words/inspected-server.ts'

@@ -1,20 +1,23 @@
 /** Exposes the running server's state to the four-letter words. */
 import { resolve } from 'node:path'
-import type { BackupStatus } from '@quorate/backup'
-import type { ServerConfig } from '@quorate/config'
-import type { Membership, MembershipStore } from '@quorate/consensus'
-import { type Disk, listSnapshots, versionDirectory } from '@quorate/log'
-import type { PartitionNode } from '@quorate/partition'
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { BackupStatus } from '@quorate/backup/schedule/backup-status'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { PartitionNode } from '@quorate/partition/hosting/partition-node'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
 import type {
   ConnectionView,
   LatencyView,
-  ServerReplica,
   ServerView,
   SessionsView,
   WatchesView,
-} from '@quorate/replica'
-import type { AccessState, Measurements } from '@quorate/replica/internal'
+} from '@quorate/replica/monitoring/inspection'
+import type { AccessState } from '@quorate/replica/access/access-state'
+import type { Measurements } from '@quorate/replica/monitoring/metric-set'
 import { type Exposure, ownRisks } from './open-risks.ts'
 import type { FeatureServices } from '../core/feature.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'

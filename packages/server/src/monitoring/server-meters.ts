@@ -1,5 +1,5 @@
-import { Histogram } from '@quorate/replica'
-import { type Counts, zeroCounts } from '@quorate/replica/internal'
+import { Histogram } from '@quorate/replica/monitoring/histogram'
+import { type Counts, zeroCounts } from '@quorate/replica/monitoring/metric-set'
 
 const syncBoundsMs = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000]
 

@@ -1,7 +1,9 @@
 /** The measurements that metrics need besides those of the four-letter words. None of them depends on the size of the tree. */
-import type { HistogramView, RequestLatenciesView, ServerReplica } from '@quorate/replica'
-import type { EngineStatus, LearnerStatus } from '@quorate/consensus'
-import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { HistogramView } from '@quorate/replica/monitoring/histogram'
+import type { RequestLatenciesView } from '@quorate/replica/monitoring/request-latencies'
+import type { EngineStatus, LearnerStatus } from '@quorate/consensus/engine/engine'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerSecurity } from '../lifecycle/server-security.ts'
 

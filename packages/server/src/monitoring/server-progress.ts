@@ -2,9 +2,14 @@
  * The progress of all replicas on this server. A learner cannot see what is still queued for it, so the server that feeds it notifies it
  * of its lag, on a connection of its own and for as long as the lag lasts.
  */
-import type { ServerConfig } from '@quorate/config'
-import type { LogCode } from '@quorate/consensus'
-import { labelsIn, logStallMs, type Progress, progressLimitMs } from '@quorate/consensus/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import {
+  logStallMs,
+  type Progress,
+  progressLimitMs,
+} from '@quorate/consensus/quorum/progress-watch'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'

@@ -1,6 +1,6 @@
 /** The version that clients and tools see. */
 import { statSync } from 'node:fs'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { buildCommit } from './build-commit.ts'
 
 /** The version of the packages; a test keeps it equal to package.json. */

@@ -1,5 +1,5 @@
 /** Lets several parts of a server observe its replica's terms. */
-import type { TermObserver } from '@quorate/replica'
+import type { TermObserver } from '@quorate/replica/composition/server-driver'
 
 export function termObservers(...observers: readonly (TermObserver | undefined)[]): TermObserver {
   return {

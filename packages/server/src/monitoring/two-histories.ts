@@ -4,9 +4,9 @@
  *
  *     fields = [" zxid=0x" hex] [" since=" ms] [" nodes=" count] " others=" id {"," id} [" otherZxid=0x" hex] [" otherSince=" ms]
  */
-import type { HistorySummary } from '@quorate/consensus/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import type { ServerReplica } from '@quorate/replica'
+import type { HistorySummary } from '@quorate/consensus/engine/engine'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
 
 export interface HistorySide extends HistorySummary {
   readonly nodeCount?: number | undefined

@@ -1,7 +1,7 @@
 /** The addresses that ports listen on. */
 import { isIP } from 'node:net'
-import { hostResolver } from '@quorate/client/internal'
-import { isWildcardHost } from '@quorate/protocol'
+import { hostResolver } from '@quorate/client/node/host-resolver'
+import { isWildcardHost } from '@quorate/protocol/peer/host-port'
 
 /**
  * Chooses the host to listen on for a configured address, so that the server is reachable wherever a Java server would be.

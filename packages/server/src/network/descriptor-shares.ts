@@ -6,7 +6,7 @@
  */
 import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import type { ServerConfig } from '@quorate/config'
+import type { ServerConfig } from '@quorate/config/server-config'
 import { plainDescriptorOf } from './sockets/tcp-handle.ts'
 
 export interface DescriptorShares {

@@ -6,17 +6,13 @@
  * 2. The listing ends at its deadline or at its size limit, and then says what it lacks.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  type CallName,
-  type Calls,
-  type GroupId,
-  type Groups,
-  type Placement,
-  rootGroup,
-  type UnitPatterns,
-} from '@quorate/partition'
-import { formatSessionId, type SessionId } from '@quorate/protocol'
-import type { SessionsView } from '@quorate/replica'
+import type { CallName, Calls } from '@quorate/partition/model/commands'
+import { type GroupId, rootGroup } from '@quorate/partition/model/records'
+import type { UnitPatterns } from '@quorate/partition/model/unit-patterns'
+import type { Groups } from '@quorate/partition/ports/groups'
+import type { Placement } from '@quorate/partition/ports/placement'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { SessionsView } from '@quorate/replica/monitoring/inspection'
 import type { EphemeralListing } from '../four-letter-words/inspected-server.ts'
 
 export interface ListingSources {

@@ -1,15 +1,19 @@
 /** Runs one replica of a data group with the same driver and files as the root group's. Its owner provides all links. */
-import { assignLive, type LiveConfig } from '@quorate/config/internal'
+import { assignLive, type LiveConfig } from '@quorate/config/reload/live-config'
 import type {
   Dialling,
   DialListener,
-  LogCode,
   PeerLink,
   PeerLinkListener,
-} from '@quorate/consensus'
-import { GroupReplica, type LinkKind, UnitPatterns } from '@quorate/partition'
-import type { Zxid } from '@quorate/protocol'
-import type { EnsembleParts, ServerDriver, ServerReplicaParts } from '@quorate/replica'
+} from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { GroupReplica } from '@quorate/partition/hosting/group-replica'
+import type { LinkKind } from '@quorate/partition/hosting/local-replicas'
+import { UnitPatterns } from '@quorate/partition/model/unit-patterns'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { ServerDriver } from '@quorate/replica/composition/server-driver'
+import type { ServerReplicaParts } from '@quorate/replica/composition/server-replica'
+import type { EnsembleParts } from '@quorate/replica/member/ensemble-deployment'
 import type { TxnTracer } from '../core/tracer.ts'
 import { isDiskFull } from '../disk/disk-full.ts'
 import { TermRecord } from '../ensemble/term-record.ts'

@@ -1,10 +1,19 @@
 /** A data group on a thread of its own. The main thread connects the group's links to sockets. */
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
-import type { LiveConfig } from '@quorate/config/internal'
-import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
-import type { LinkKind, LocalReplica, ReplicaStart } from '@quorate/partition'
-import { entryScript } from '@quorate/protocol/internal'
-import type { Zxid } from '@quorate/protocol'
+import type { LiveConfig } from '@quorate/config/reload/live-config'
+import type {
+  Dialling,
+  DialListener,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
+import type {
+  LinkKind,
+  LocalReplica,
+  ReplicaStart,
+} from '@quorate/partition/hosting/local-replicas'
+import { entryScript } from '@quorate/protocol/platform/entry-point'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { startSharingPool } from '../disk/pool-shares.ts'
 import { onProgress } from '../event-loop/progress.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'

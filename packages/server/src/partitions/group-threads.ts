@@ -1,9 +1,14 @@
 /** Runs each of this server's data groups in a directory of its own, and on a thread of its own if there are cores for it. */
 import { availableParallelism } from 'node:os'
-import type { ServerConfig } from '@quorate/config'
-import type { LiveConfig } from '@quorate/config/internal'
-import type { GroupId, LocalReplica, LocalReplicas, ReplicaStart } from '@quorate/partition'
-import type { Zxid } from '@quorate/protocol'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { LiveConfig } from '@quorate/config/reload/live-config'
+import type {
+  LocalReplica,
+  LocalReplicas,
+  ReplicaStart,
+} from '@quorate/partition/hosting/local-replicas'
+import type { GroupId } from '@quorate/partition/model/records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { thisMachine } from '../machine.ts'

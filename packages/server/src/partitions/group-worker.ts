@@ -1,7 +1,7 @@
 /** The entry point of a data group's thread. The thread has no sockets: all links use the pipe. */
 import { type MessagePort, workerData } from 'node:worker_threads'
-import type { Dialling, DialListener } from '@quorate/consensus'
-import type { LinkKind } from '@quorate/partition'
+import type { Dialling, DialListener } from '@quorate/consensus/engine/peer-link'
+import type { LinkKind } from '@quorate/partition/hosting/local-replicas'
 import { onProgress, progressed } from '../event-loop/progress.ts'
 import { holdTimers, releaseTimers } from '../event-loop/timers.ts'
 import { openGroupFeatures } from '../features/group-features.ts'

@@ -4,15 +4,20 @@
  *
  * 1. An event of the group may run within an event of the root group's driver, but never the other way round.
  */
-import type { LiveConfig } from '@quorate/config/internal'
-import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
-import {
-  connectPipe,
-  type LinkKind,
-  type LocalReplica,
-  type ReplicaStart,
-} from '@quorate/partition'
-import type { Zxid } from '@quorate/protocol'
+import type { LiveConfig } from '@quorate/config/reload/live-config'
+import type {
+  Dialling,
+  DialListener,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
+import { connectPipe } from '@quorate/partition/channel/pipe'
+import type {
+  LinkKind,
+  LocalReplica,
+  ReplicaStart,
+} from '@quorate/partition/hosting/local-replicas'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Machine } from '../machine.ts'
 import type { GroupReport, GroupSetup } from './group-messages.ts'
 import { type GroupOwner, GroupServer } from './group-server.ts'

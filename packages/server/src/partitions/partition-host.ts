@@ -1,20 +1,17 @@
 /** The parts that only a partitioned server has. This module is loaded only for such a server. */
-import type { RegistryState } from '@quorate/cluster'
-import type { PartitionConfig } from '@quorate/config'
-import type { FourLetterWord, LiveConfig } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
-import {
-  type CallName,
-  type Calls,
-  type GatewayConnection,
-  type GroupId,
-  type Outcome,
-  PartitionNode,
-  UnitPatterns,
-} from '@quorate/partition'
-import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
-import type { ServerReplicaParts } from '@quorate/replica'
+import type { RegistryState } from '@quorate/cluster/registry/registry-state'
+import type { PartitionConfig } from '@quorate/config/scaling/partition-config'
+import type { FourLetterWord } from '@quorate/config/admin/words'
+import type { LiveConfig } from '@quorate/config/reload/live-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { GatewayConnection } from '@quorate/partition/gateway/gateway'
+import { PartitionNode } from '@quorate/partition/hosting/partition-node'
+import type { CallName, Calls, Outcome } from '@quorate/partition/model/commands'
+import type { GroupId } from '@quorate/partition/model/records'
+import { UnitPatterns } from '@quorate/partition/model/unit-patterns'
+import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import type { ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import type { EphemeralListing } from '../four-letter-words/inspected-server.ts'
 import { HostedFigures } from '../monitoring/group-figures.ts'
 import type { ClientPortHandler } from '../network/client-port/client-port.ts'

@@ -1,6 +1,7 @@
 /** Compressed snapshots: gzip in native code, on Node's thread pool while a snapshot is written. */
 import { createGzip, gunzipSync } from 'node:zlib'
-import type { ByteSource, Compressor, Decompressor, GunzipStream } from '@quorate/log'
+import type { ByteSource } from '@quorate/log/disk/chunk-reader'
+import type { Compressor, Decompressor, GunzipStream } from '@quorate/log/snapshot/compression'
 import { Gunzip } from 'minizlib'
 
 export const nativeDecompressor: Decompressor = {

@@ -6,8 +6,10 @@
  */
 import { hash, randomInt } from 'node:crypto'
 import { crc32 as nativeCrc32 } from 'node:zlib'
-import { adler32, crc32, type Platform, utf8Decode, utf8Encode } from '@quorate/protocol'
-import { seedPathHash } from '@quorate/tree'
+import { adler32, crc32 } from '@quorate/protocol/platform/checksums'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import { seedPathHash } from '@quorate/tree/store/path-hash'
 import { progressed } from '../event-loop/progress.ts'
 import { vectorAdler32 } from './vector-adler32.ts'
 import { vectorCrc32, vectorCrcBytesMin } from './vector-crc32.ts'

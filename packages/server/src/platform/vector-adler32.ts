@@ -4,8 +4,8 @@
  * A block adds its bytes to `a`. To `b` it adds the old `a` once per byte, and each byte multiplied by its distance from the block's end.
  * Leading zeros change neither sum, so each block is aligned to a fixed end address and zero-padded in front to whole vectors.
  */
-import { adler32 } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
+import { adler32 } from '@quorate/protocol/platform/checksums'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import * as wasm from './web-assembly.ts'
 
 const modulus = 65_521

@@ -6,8 +6,8 @@
  * Dividing a block by that leaves its CRC unchanged, and takes four XORs per vector (Russell, "Chorba", 2024). Only the remainder then goes
  * through lookup tables. Leading zeros change nothing, so each block is aligned to a fixed end address.
  */
-import { crc32 } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
+import { crc32 } from '@quorate/protocol/platform/checksums'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import * as wasm from './web-assembly.ts'
 
 const vectorBytes = 16

@@ -3,9 +3,10 @@
  * password or a certificate, and admits them whatever `enforce.auth.schemes` says.
  */
 import { createHash } from 'node:crypto'
-import type { ConfigNotice, ServerConfig } from '@quorate/config'
-import { isJavaSubject, printable } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
+import { type ConfigNotice, printable } from '@quorate/config/problems/config-problem'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { isJavaSubject } from '@quorate/config/security/security-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 
 /** One kind of administrator. */
 interface Login {

@@ -9,10 +9,14 @@
  * Compatibility: a session's password is a MAC of its ID. In Apache ZooKeeper, anyone can compute it from the ID.
  */
 import { createHmac } from 'node:crypto'
-import type { SessionProtection } from '@quorate/cluster'
-import { secretBytesEqual, type SessionId, sessionPassword } from '@quorate/protocol'
-import type { SessionPasswords } from '@quorate/replica'
-import { cursorSignatureLength, type CursorSigner } from '@quorate/replica/internal'
+import type { SessionProtection } from '@quorate/cluster/join/session-secret'
+import { secretBytesEqual } from '@quorate/protocol/platform/secrets-equal'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
+import type { SessionPasswords } from '@quorate/replica/sessions/session-passwords'
+import {
+  cursorSignatureLength,
+  type CursorSigner,
+} from '@quorate/replica/change-streams/serving/cursor-signer'
 import { type Offer, precedes } from './offer.ts'
 import { isKey, type StoredSecret } from './stored-secret.ts'
 

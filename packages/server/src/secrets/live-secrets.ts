@@ -4,12 +4,13 @@
  * 1. The connections that have logged in with a password are closed in the event in which it ends. Their sessions stay.
  * 2. A change is described by its key and its file, never by its content.
  */
-import { ConfigError, type ServerConfig } from '@quorate/config'
-import type { ConfigChanges, SecretContents, SettingChange } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
-import { secretBytesEqual } from '@quorate/protocol'
-import { type Identity, isSuper } from '@quorate/tree'
-import { identityName, userScheme } from '@quorate/tree/internal'
+import { ConfigError } from '@quorate/config/problems/config-problem'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { SecretContents } from '@quorate/config/reload/config-reader'
+import type { ConfigChanges, SettingChange } from '@quorate/config/reload/reload-plan'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { secretBytesEqual } from '@quorate/protocol/platform/secrets-equal'
+import { type Identity, identityName, isSuper, userScheme } from '@quorate/tree/acl/identity'
 import type { ServerSecurity } from '../lifecycle/server-security.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'

@@ -1,6 +1,6 @@
 /** The file `session-secret.json` in `dataDir`, which holds a {@link StoredSecret} and `"format":1`. */
-import type { SessionProtection, SessionSecret } from '@quorate/cluster'
-import { parseJson } from '@quorate/protocol/internal'
+import type { SessionProtection, SessionSecret } from '@quorate/cluster/join/session-secret'
+import { parseJson } from '@quorate/protocol/platform/json'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { SecretDisk } from './secret-file.ts'
 

@@ -10,24 +10,19 @@
  * A directory with data and none of the new files is Zab's. The marker is in `currentEpoch` because Apache ZooKeeper and Quorate 0.1.0
  * ignore unknown files but refuse to join an ensemble with an epoch that is not a number.
  */
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import {
-  type ConsensusName,
   type HardState,
   hardStateFileName,
   parseHardState,
-} from '@quorate/consensus'
-import {
-  type Disk,
-  type Done,
-  listLogs,
-  listSnapshots,
-  pendingReceivedState,
-  versionDirectory,
-  writeFileAtomically,
-} from '@quorate/log'
-import { readFile } from '@quorate/log/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
+} from '@quorate/consensus/engine/hard-state'
+import { listLogs, listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk, Done } from '@quorate/log/disk/disk'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { pendingReceivedState } from '@quorate/log/transfer/received-state'
+import { readFile } from '@quorate/log/disk/read-file'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { Directories } from './log-marker.ts'
 

@@ -9,8 +9,8 @@
  */
 import { existsSync, realpathSync, rmSync, statSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
-import { absolutePath, isSameDirectory } from '@quorate/config/internal-files'
-import { versionDirectory } from '@quorate/log'
+import { absolutePath, isSameDirectory } from '@quorate/config/storage/paths'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import { makeDurableDirectory, syncAncestors } from '../disk/durable-directory.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'

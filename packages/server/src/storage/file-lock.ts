@@ -19,7 +19,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { createRequire } from 'node:module'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
 export interface FileLock {
   /** False if the file system or the platform has no file locks: only the file's content protects it then. */

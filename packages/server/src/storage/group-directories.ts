@@ -5,19 +5,15 @@
 import { rm } from 'node:fs/promises'
 import {
   formatNextFile,
-  membershipFileName,
   nextFilePath,
   parseNextFile,
-} from '@quorate/config/internal-files'
-import type { Membership } from '@quorate/consensus'
-import {
-  type Disk,
-  type Done,
-  groupDirectory,
-  groupsDirectory,
-  inSteps,
-  writeFileAtomically,
-} from '@quorate/log'
+} from '@quorate/config/membership/dynamic-file'
+import { membershipFileName } from '@quorate/config/membership/membership-files'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { Disk, Done } from '@quorate/log/disk/disk'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { groupDirectory, groupsDirectory } from '@quorate/log/disk/partition-marker'
+import { inSteps } from '@quorate/log/disk/steps'
 import { blockingDisk, whenDone } from '../disk/node-disk.ts'
 import { readSmallFile } from './data-engine.ts'
 import type { Directories } from './log-marker.ts'

@@ -6,17 +6,19 @@
  */
 import { constants } from 'node:fs'
 import { copyFile, link, mkdir, rename, rm, stat } from 'node:fs/promises'
-import type { ServerConfig } from '@quorate/config'
-import type { LogCode } from '@quorate/consensus'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import {
   type DataFile,
-  type Disk,
-  findPurgeable,
   listLogs,
   listSnapshots,
   versionDirectory,
-} from '@quorate/log'
-import { folderOf, readDurableMark, readRepairNote } from '@quorate/log/internal'
+} from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { findPurgeable } from '@quorate/log/recovery/purge'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import { readRepairNote } from '@quorate/log/damage/repair-note'
+import { folderOf } from '@quorate/log/directory/file-kinds'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { syncDirectory } from '../disk/durable-directory.ts'
 import { blockingDisk } from '../disk/node-disk.ts'

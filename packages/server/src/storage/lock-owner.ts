@@ -10,7 +10,7 @@ import { readFileSync, readlinkSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { basename } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
 const kernelLockMarker = 'v2'
 /** A thread that hosts a server can end before its process. Linux gives it an id like that of a process. */

@@ -9,17 +9,12 @@
  * unreadable marker counts as absent. ZooKeeper ignores the file.
  */
 import { readFileSync } from 'node:fs'
-import {
-  closing,
-  type Disk,
-  type Done,
-  logName,
-  parseLogName,
-  StepQueue,
-  versionDirectory,
-} from '@quorate/log'
-import { inBackground, type ReplicaPlaces } from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
+import { logName, parseLogName, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk, Done } from '@quorate/log/disk/disk'
+import { closing, StepQueue } from '@quorate/log/disk/steps'
+import type { ReplicaPlaces } from '@quorate/log/directory/inventory'
+import { inBackground } from '@quorate/log/disk/background'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export type Directories = ReplicaPlaces
 

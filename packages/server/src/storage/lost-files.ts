@@ -2,20 +2,22 @@
 import { tmpdir } from 'node:os'
 import { dirname, resolve } from 'node:path'
 import {
-  type Disk,
   listLogs,
   listSnapshots,
-  pendingReceivedState,
-  readEpoch,
-  readSnapshot,
   type SnapshotFile,
   versionDirectory,
-} from '@quorate/log'
-import { isLogFolderLost, readDurableMark, readRepairNote } from '@quorate/log/internal'
-import { counterOf } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
-import { type FoundFiles, lostFilesOf } from '@quorate/replica/internal'
-import type { TreeLoader } from '@quorate/tree'
+} from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { readEpoch } from '@quorate/log/disk/epoch-files'
+import { readSnapshot } from '@quorate/log/snapshot/snapshot-reader'
+import { pendingReceivedState } from '@quorate/log/transfer/received-state'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import { readRepairNote } from '@quorate/log/damage/repair-note'
+import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
+import { counterOf } from '@quorate/protocol/txn/zxid'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { type FoundFiles, lostFilesOf } from '@quorate/replica/persistence/damage/lost-files'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 import { readEngineMarker } from './data-engine.ts'

@@ -3,9 +3,12 @@
  * Messages name that cause first, since `quorate accept-loss` would give up writes that still exist. Nothing is written.
  */
 import { resolve } from 'node:path'
-import { type Disk, listLogs, listSnapshots, versionDirectory } from '@quorate/log'
-import { isLogFolderLost, readDurableMark, readRepairNote } from '@quorate/log/internal'
-import { ifReadable } from '@quorate/protocol/internal'
+import { listLogs, listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import { readRepairNote } from '@quorate/log/damage/repair-note'
+import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { type Directories, type LogMarker, readLogMarker } from './log-marker.ts'
 
 export interface MisplacedLog {

@@ -11,21 +11,24 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, resolve } from 'node:path'
-import type { ServerConfig } from '@quorate/config'
-import type { LogCode } from '@quorate/consensus'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import {
-  type Disk,
   listLogs,
   listSnapshots,
-  LogError,
   logName,
   type SnapshotFile,
   versionDirectory,
-} from '@quorate/log'
-import { isLogFolderLost, readDurableMark, repairNoteName } from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
-import { isDataFile, withWaysOut } from '@quorate/replica/internal'
+} from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { LogError } from '@quorate/log/log-error'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import { repairNoteName } from '@quorate/log/damage/repair-note'
+import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { isDataFile } from '@quorate/replica/persistence/damage/history-repair'
+import { withWaysOut } from '@quorate/replica/persistence/damage/verdict'
 import { blockingDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'

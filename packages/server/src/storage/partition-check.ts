@@ -1,18 +1,17 @@
 /** Keeps a server from starting on a partitioned data directory without the settings that it was partitioned with. */
-import type { ServerConfig } from '@quorate/config'
-import { printable } from '@quorate/config/internal-files'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { printable } from '@quorate/config/problems/config-problem'
+import { partitionGuardName, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
 import {
-  type Disk,
   groupsDirectory,
-  LogError,
-  partitionGuardName,
   type PartitionMarker,
   partitionMarkerName,
   readPartitionMarker,
-  versionDirectory,
   writePartitionMarker,
-} from '@quorate/log'
-import { ifReadable } from '@quorate/protocol/internal'
+} from '@quorate/log/disk/partition-marker'
+import { LogError } from '@quorate/log/log-error'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { whenDone } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'

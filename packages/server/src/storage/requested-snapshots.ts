@@ -1,8 +1,8 @@
 /** Takes snapshots on request. They are ordinary snapshots in dataDir, so a slow download does not affect the server. */
-import type { SnapshotOutcome } from '@quorate/backup'
-import type { Disk } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import type { SnapshotImage } from '@quorate/tree'
+import type { SnapshotOutcome } from '@quorate/backup/schedule/backup-source'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { describeDiskError } from '../disk/disk-full.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { SnapshotManager } from './snapshot-manager.ts'

@@ -5,22 +5,17 @@
  */
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import {
-  type ConsensusName,
   formatHardState,
   hardStateFileName,
   memberHardState,
-} from '@quorate/consensus'
-import {
-  type Disk,
-  listLogs,
-  listSnapshots,
-  rethrow,
-  versionDirectory,
-  writeEpoch,
-  writeFileAtomically,
-} from '@quorate/log'
-import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
+} from '@quorate/consensus/engine/hard-state'
+import { listLogs, listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { writeEpoch, writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { rethrow } from '@quorate/log/disk/steps'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { readEngineMarker, readSmallFile, writeEngineMarker } from './data-engine.ts'
 import type { Directories } from './log-marker.ts'
 

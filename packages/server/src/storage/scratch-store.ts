@@ -1,7 +1,7 @@
 /** The temporary RocksDB store in which a restore for the `rocksdb` mode prepares its tree. It lies on the disk of the restored data. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { ScratchTree } from '@quorate/log'
+import { ScratchTree } from '@quorate/log/backup/scratch-tree'
 import { nativePlatform } from '../platform/native-platform.ts'
 import { RocksDirectory } from './rocksdb/rocks-directory.ts'
 

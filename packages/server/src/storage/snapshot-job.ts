@@ -1,5 +1,5 @@
 /** Writes a snapshot one slice per event-loop iteration, so that requests are served in between. */
-import type { SnapshotWriter, StepLimits } from '@quorate/log'
+import type { SnapshotWriter, StepLimits } from '@quorate/log/snapshot/snapshot-writer'
 import type { SnapshotPacer } from './snapshot-pacer.ts'
 
 /** Resolves when the job may continue, or with the error that ends it. */

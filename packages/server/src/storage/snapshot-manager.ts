@@ -4,17 +4,14 @@
  * Compatibility: a snapshot that cannot be written is logged and retried at the next snapshot, since all of its data
  * is also in the log; Apache ZooKeeper stops with exit code 10.
  */
-import type { ServerConfig } from '@quorate/config'
-import type { LogCode } from '@quorate/consensus'
-import {
-  type Disk,
-  snappyStreamCompressor,
-  SnapshotWriter,
-  type SnapshotWriterOptions,
-  versionDirectory,
-} from '@quorate/log'
-import { folderOf } from '@quorate/log/internal'
-import type { SnapshotImage } from '@quorate/tree'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { snappyStreamCompressor } from '@quorate/log/snapshot/snappy-writer'
+import { SnapshotWriter, type SnapshotWriterOptions } from '@quorate/log/snapshot/snapshot-writer'
+import { folderOf } from '@quorate/log/directory/file-kinds'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { compress } from 'snappyjs'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { nativePlatform } from '../platform/native-platform.ts'

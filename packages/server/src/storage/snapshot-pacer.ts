@@ -6,8 +6,8 @@
  *    ends in bounded time, and so the log that a restart replays is bounded.
  * 3. A snapshot is not paced while nothing is written, a learner waits for the tree, or disk space is short.
  */
-import { snapshotWriterDefaults, type StepLimits } from '@quorate/log'
-import type { SnapshotImage } from '@quorate/tree'
+import { snapshotWriterDefaults, type StepLimits } from '@quorate/log/snapshot/snapshot-writer'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 
 /** Encoding this many bytes of small znodes takes about a fifth of a millisecond. */
 const bytesPerPausedMs = 48 * 1_024

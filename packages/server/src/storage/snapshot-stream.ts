@@ -1,9 +1,10 @@
 /** Encodes a snapshot straight into a download, for a server that cannot write the file. It holds one slice in memory. */
 import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
-import { type Disk, type DiskFile, SnapshotWriter, type SnapshotWriterOptions } from '@quorate/log'
-import { replyOf } from '@quorate/log/internal'
-import type { SnapshotImage } from '@quorate/tree'
+import type { Disk, DiskFile } from '@quorate/log/disk/disk'
+import { SnapshotWriter, type SnapshotWriterOptions } from '@quorate/log/snapshot/snapshot-writer'
+import { replyOf } from '@quorate/log/disk/background'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { nativePlatform } from '../platform/native-platform.ts'
 
 /** The image of a partitioned ensemble must fetch each slice before it is encoded. */

@@ -1,8 +1,15 @@
 /** Applies a starting server's checks for damage to the files of a stopped one. Nothing is written. */
-import { type Disk, rethrow, versionDirectory } from '@quorate/log'
-import { type DurableMark, expectedZxidsOf, readDurableMark } from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
-import { EngineFiles, examine } from '@quorate/replica/internal'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import {
+  type DurableMark,
+  expectedZxidsOf,
+  readDurableMark,
+} from '@quorate/log/damage/durable-mark'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { examine } from '@quorate/replica/persistence/damage/verdict'
+import { EngineFiles } from '@quorate/replica/persistence/engine-files'
 import { readStoredEngine } from './data-engine.ts'
 import type { Directories } from './log-marker.ts'
 

@@ -3,23 +3,20 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join, resolve } from 'node:path'
 import { after, before, describe, it } from 'node:test'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
   authPacket,
-  digestId,
-  ErrorCode,
-  formatSessionId,
-  type MultiOp,
-  multiRequest,
-  OpCode,
-  openAcl,
   pathRecord,
   pathVersionRequest,
-  Perms,
   reconfigRequest,
   setAclRequest,
   setDataRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { nativePlatform } from '../../src/platform/native-platform.ts'

@@ -4,7 +4,8 @@
  */
 import { openSync } from 'node:fs'
 import { devNull } from 'node:os'
-import { rethrow, TxnLog } from '@quorate/log'
+import { rethrow } from '@quorate/log/disk/steps'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
 import { blockingConfigurationDisk } from '../../src/membership-store/configuration-disk.ts'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
 

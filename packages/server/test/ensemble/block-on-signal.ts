@@ -1,5 +1,5 @@
 /** Preloaded into a server. SIGUSR2 blocks its event loop with work that reports progress, and SIGWINCH with an endless loop. */
-import type { Platform } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol/platform/platform'
 
 const built = import.meta.resolve('../../dist/platform/native-platform.js')
 const { nativePlatform } = (await import(built)) as { readonly nativePlatform: Platform }

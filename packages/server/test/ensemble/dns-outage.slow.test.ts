@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import dns from 'node:dns'
 import { isIP, type LookupFunction } from 'node:net'
 import { describe, it } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { MemberAddresses } from '../../src/ensemble/member-addresses.ts'
 import { probeMember } from '../../src/four-letter-words/probe-member.ts'
 import {

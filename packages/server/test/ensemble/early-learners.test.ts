@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import type { PeerLink } from '@quorate/consensus'
+import type { PeerLink } from '@quorate/consensus/engine/peer-link'
 import { EarlyLearners } from '../../src/ensemble/early-learners.ts'
 
 function timerCount(): number {

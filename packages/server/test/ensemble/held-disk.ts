@@ -1,5 +1,5 @@
 /** Real disks with injected faults. */
-import type { DiskFile, Done } from '@quorate/log'
+import type { DiskFile, Done } from '@quorate/log/disk/disk'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 
 /** The real machine, on which `intercept` opens each file for writing. */

@@ -1,7 +1,7 @@
 /** What clients see of a leader process that pauses or stops. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { Ensemble, startAll, threeServers } from '../../../../harness/ensemble.ts'
 import { create, ephemeral, exists, openLongSession } from '../../../../harness/node-calls.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'

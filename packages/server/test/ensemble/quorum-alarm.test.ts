@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { QuorumAlarm } from '../../src/ensemble/quorum-alarm.ts'
 import { LineLog } from '../../../../harness/line-log.ts'
 

@@ -4,14 +4,10 @@ import { once } from 'node:events'
 import { appendFileSync } from 'node:fs'
 import { describe, it } from 'node:test'
 import { connect } from 'node:tls'
-import { consensusNames } from '@quorate/consensus'
-import {
-  encodeLearnerInfo,
-  JuteWriter,
-  learnerProtocolVersion,
-  PacketType,
-  writeQuorumPacket,
-} from '@quorate/protocol'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { encodeLearnerInfo, learnerProtocolVersion } from '@quorate/protocol/peer/learner-records'
+import { PacketType, writeQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
 import { bare, loopback, usage } from '../../../security/test/tls/bare-certificates.ts'
 import { temporaryFile } from '../server-fixture.ts'
 import { freePort } from '../../../../harness/ports.ts'

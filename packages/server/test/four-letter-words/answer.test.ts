@@ -1,9 +1,14 @@
 /** The expected texts are what Apache ZooKeeper 3.8.0 answered in the same situation, but for the version. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { type FourLetterWord, fourLetterWords, type KeeperWord } from '@quorate/config/internal'
-import { OpCode, type SessionId } from '@quorate/protocol'
-import type { ConnectionView, LatencyView, SessionsView } from '@quorate/replica'
+import { type FourLetterWord, fourLetterWords, type KeeperWord } from '@quorate/config/admin/words'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type {
+  ConnectionView,
+  LatencyView,
+  SessionsView,
+} from '@quorate/replica/monitoring/inspection'
 import { answerWord, type Whitelist } from '../../src/four-letter-words/answer.ts'
 import type {
   EnsembleView,

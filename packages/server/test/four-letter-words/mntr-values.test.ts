@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { counter, gauge, metricSet, summary } from '@quorate/replica/internal'
+import { counter, gauge, metricSet, summary } from '@quorate/replica/monitoring/metric-set'
 import { mntrValuesOf } from '../../src/four-letter-words/mntr-values.ts'
 
 it('names and formats each kind of declared metric, and leaves out what has no value', () => {

@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { createSecureContext, createServer } from 'node:tls'
 import { nodeWorld } from '@quorate/client'
-import type { TlsCredentials } from '@quorate/security/tls'
-import { DevelopmentCa } from '../../src/index.ts'
+import type { TlsCredentials } from '@quorate/security/tls/credentials'
+import { DevelopmentCa } from '@quorate/security/development-ca'
 import { secureTransport } from '../../src/join/join-tls.ts'
 
 test('a caller notices a close that follows the handshake', { timeout: 20_000 }, async (t) => {

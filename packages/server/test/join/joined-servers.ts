@@ -2,16 +2,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { leaveCluster, type LeaveOptions, type LeaveResult } from '@quorate/cluster'
-import {
-  type Machine,
-  openLeaveTarget,
-  readConfigFile,
-  resolveConfig,
-  type RunningServer,
-  type ServerConfig,
-  startServer,
-} from '../../src/index.ts'
+import { leaveCluster, type LeaveOptions, type LeaveResult } from '@quorate/cluster/join/leave'
+import { openLeaveTarget } from '../../src/join/open-leave.ts'
+import type { RunningServer } from '../../src/lifecycle/running-server.ts'
+import { startServer } from '../../src/lifecycle/start-server.ts'
+import type { Machine } from '../../src/machine.ts'
+import { resolveConfig, type ServerConfig } from '@quorate/config/server-config'
+import { readConfigFile } from '@quorate/config/sources/config-text'
 import { freePorts } from '../../../../harness/ports.ts'
 import { LineLog } from '../../../../harness/line-log.ts'
 import { temporaryDirectory } from '../server-fixture.ts'

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { consensusNames } from '../../src/index.ts'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { JoinedServers, type Keys, membersOf } from './joined-servers.ts'
 import { until } from '../../../../harness/wait.ts'
 

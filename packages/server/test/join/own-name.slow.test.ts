@@ -6,7 +6,7 @@ import { isIP, type LookupFunction, Server } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { until } from '../../../../harness/wait.ts'
 import { isShadowedName, outwardHostsTo } from '../../src/ensemble/outward-hosts.ts'
-import { DevelopmentCa } from '../../src/index.ts'
+import { DevelopmentCa } from '@quorate/security/development-ca'
 import { JoinedServers, type Keys, membersOf } from './joined-servers.ts'
 
 const options = { timeout: 120_000 }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { constants } from 'node:os'
 import { it } from 'node:test'
-import { resolveConfig } from '@quorate/config'
-import { LogError, MemoryDisk } from '@quorate/log'
+import { resolveConfig } from '@quorate/config/server-config'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { LogError } from '@quorate/log/log-error'
 import { ExitCode, runningFailure, ServerError } from '../../src/lifecycle/server-error.ts'
 import {
   DiskFullSupervisor,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { chmodSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
-import { rethrow } from '@quorate/log'
+import { rethrow } from '@quorate/log/disk/steps'
 import { blockingConfigurationDisk as disk } from '../../src/membership-store/configuration-disk.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 

@@ -1,5 +1,5 @@
 /** A disk for configuration files that records its contents after each operation. */
-import type { Done } from '@quorate/log'
+import type { Done } from '@quorate/log/disk/disk'
 import type { ConfigurationDisk } from '../../src/membership-store/configuration-disk.ts'
 
 export class MemoryConfigurationDisk implements ConfigurationDisk {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { type EngineStatus, parseMembership } from '@quorate/consensus'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { DamagedPeers } from '../../src/monitoring/damaged-peers.ts'
 
 const lines = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888`).join('\n')

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { resolveConfig } from '@quorate/config'
+import { resolveConfig } from '@quorate/config/server-config'
 import { listRisks, ownRisks } from '../../src/monitoring/open-risks.ts'
 
 const secured = `dataDir=/data initLimit=5 syncLimit=5 server.1=a:2888:3888 server.2=b:2888:3888 secureClientPort=2281 sslQuorum=true

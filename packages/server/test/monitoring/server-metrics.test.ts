@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import type { EngineName } from '@quorate/consensus'
-import { makeZxid } from '@quorate/protocol'
+import type { EngineName } from '@quorate/consensus/engine/engine'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { learnerLags } from '../../src/monitoring/server-metrics.ts'
 
 function lagOf(name: EngineName, ackedZxid: number, isObserver = false): number | undefined {

@@ -2,16 +2,12 @@
 import assert from 'node:assert/strict'
 import { describe, it, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import {
-  type Acl,
-  authPacket,
-  digestId,
-  OpCode,
-  Perms,
-  purePlatform,
-  setWatchesRequest,
-  utf8Encode,
-} from '@quorate/protocol'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { authPacket, setWatchesRequest } from '@quorate/protocol/client/client-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { JoinedServers, type Keys } from '../join/joined-servers.ts'
 import { placed } from './placed-units.ts'
 import { until } from '../../../../harness/wait.ts'

@@ -1,7 +1,11 @@
 /** ClickHouse exceeds a hard quota, on a plain server and in a data group. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, multiRequest, OpCode, openAcl, readInt32 } from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { LineLog } from '../../../../harness/line-log.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'

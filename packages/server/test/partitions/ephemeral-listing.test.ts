@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { type Groups, UnitPatterns, type UnitRecord } from '@quorate/partition'
-import type { SessionId } from '@quorate/protocol'
+import type { UnitRecord } from '@quorate/partition/model/records'
+import { UnitPatterns } from '@quorate/partition/model/unit-patterns'
+import type { Groups } from '@quorate/partition/ports/groups'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { listEphemerals, type ListingLimits } from '../../src/partitions/ephemeral-listing.ts'
 
 const session = 1n as SessionId

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it, type TestContext } from 'node:test'
 import { ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
-import { type Acl, Perms } from '@quorate/protocol'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
 import { JoinedServers, type Keys } from '../join/joined-servers.ts'
 import { placed } from './placed-units.ts'
 import { TcpProxy } from '../../../../harness/tcp-proxy.ts'

@@ -1,25 +1,23 @@
 /** Sends the same requests to an unpartitioned and a partitioned server, and compares what they answer. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
   addWatchRequest,
   authPacket,
-  type Codec,
   createRequest,
-  encode,
-  ErrorCode,
   getEphemeralsRequest,
-  multiRequest,
-  OpCode,
-  openAcl,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
-  Perms,
   setAclRequest,
   setDataRequest,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type Codec, encode } from '@quorate/protocol/jute/codec'
 import * as fc from 'fast-check'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
-import { purePlatform } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import { nativePlatform } from '../../src/platform/native-platform.ts'
 
 const spans = fc

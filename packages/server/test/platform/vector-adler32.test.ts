@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { deflateSync } from 'node:zlib'
-import { adler32 } from '@quorate/protocol'
+import { adler32 } from '@quorate/protocol/platform/checksums'
 import { vectorAdler32 } from '../../src/platform/vector-adler32.ts'
 import { runScript } from '../server-fixture.ts'
 

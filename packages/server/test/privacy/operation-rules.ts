@@ -1,7 +1,27 @@
 /** What each extension of the client protocol does for a client without a verified login. A new operation needs a row here. */
-import * as protocol from '@quorate/protocol'
-import { type Codec, decode, encode, errorName, OpCode, type OpName } from '@quorate/protocol'
-import { cursorAt, encodeCursor } from '@quorate/replica/internal'
+import {
+  changePage,
+  ChangePageFlag,
+  ChangeRequestFlag,
+  ChangeScope,
+  changesRequest,
+  historyRequest,
+  pushedChangePage,
+} from '@quorate/protocol/client/change-records'
+import { authPacket, pathRecord, pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import {
+  childrenPageRequest,
+  deleteSubtreeRequest,
+  deleteSubtreeResponse,
+} from '@quorate/protocol/client/large-tree-records'
+import type { MultiOp } from '@quorate/protocol/client/multi-records'
+import { outcomesRequest } from '@quorate/protocol/client/outcome-records'
+import { forgetReply, subtreeHistoryRequest } from '@quorate/protocol/client/subtree-records'
+import { type Codec, decode, encode, int, string } from '@quorate/protocol/jute/codec'
+import { errorName } from '@quorate/protocol/client/error-code'
+import { OpCode, type OpName } from '@quorate/protocol/client/op-code'
+import { cursorAt, encodeCursor } from '@quorate/replica/change-streams/serving/cursor'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { until } from '../../../../harness/wait.ts'
 import * as keeper from '../../../replica/test/keeper/keeper-fixture.ts'
@@ -24,9 +44,8 @@ export interface OperationRule {
 /** It and its child admit only the administrator. Anyone may list its parent, but not change it. */
 export const closedPath = '/t/closed'
 
-const { changePage, ChangePageFlag, ChangeRequestFlag, ChangeScope } = protocol
 const joined = (...parts: Uint8Array[]): Uint8Array => Buffer.concat(parts)
-const json = (call: object): Uint8Array => encode(protocol.string, JSON.stringify(call))
+const json = (call: object): Uint8Array => encode(string, JSON.stringify(call))
 const refused = ['NoAuth']
 const needs = 'quorate.keeperApi'
 
@@ -41,7 +60,7 @@ function keeperList(type: number): OperationRule {
   }
 }
 
-function keeperWrite(statement: string, of: (path: string) => protocol.MultiOp): OperationRule {
+function keeperWrite(statement: string, of: (path: string) => MultiOp): OperationRule {
   const requests = (path: string): Uint8Array[] => [encode(keeper.alone, of(path))]
   return { statement, needs, requests, onClosed: refused }
 }
@@ -72,32 +91,29 @@ export const rulesByOperation: Readonly<Partial<Record<OpName, OperationRule>>> 
     statement: 'It shows what the read within it shows.',
     requests: (path) =>
       [OpCode.getData, OpCode.getChildren].map((type) =>
-        joined(
-          encode(protocol.int, type),
-          encode(protocol.pathWatchRequest, { path, watch: false }),
-        ),
+        joined(encode(int, type), encode(pathWatchRequest, { path, watch: false })),
       ),
     onClosed: refused,
   },
   outcomes: {
     statement: "It tells of the session's own writes, or of those of one whose password it has.",
-    requests: () => [encode(protocol.outcomesRequest, { questions: [] })],
+    requests: () => [encode(outcomesRequest, { questions: [] })],
     onClosed: ['Ok'],
   },
   getNodeType: {
     statement: 'It needs READ.',
-    requests: (path) => [encode(protocol.pathRecord, { path })],
+    requests: (path) => [encode(pathRecord, { path })],
     onClosed: refused,
   },
   getChildrenPage: {
     statement: 'It lists what getChildren would.',
-    requests: (path) => [encode(protocol.childrenPageRequest, { path, after: '', limit: 100 })],
+    requests: (path) => [encode(childrenPageRequest, { path, after: '', limit: 100 })],
     onClosed: refused,
   },
   deleteSubtree: {
     statement: 'It needs what listing and deleting each node would, and names no hidden node.',
-    requests: (path) => [encode(protocol.deleteSubtreeRequest, { path, version: -1, limit: 100 })],
-    outcomeOf: (body) => (decode(protocol.deleteSubtreeResponse, body).refusal ? 'NoAuth' : 'Ok'),
+    requests: (path) => [encode(deleteSubtreeRequest, { path, version: -1, limit: 100 })],
+    outcomeOf: (body) => (decode(deleteSubtreeResponse, body).refusal ? 'NoAuth' : 'Ok'),
     onClosed: refused,
     deletes: true,
   },
@@ -115,8 +131,7 @@ export const rulesByOperation: Readonly<Partial<Record<OpName, OperationRule>>> 
       json({ type: 'units' }),
       json({ type: 'move', unit: closedPath, to: 1 }),
     ],
-    outcomeOf: (body) =>
-      /"unit":[^}]*"nodeCount":\d/.test(decode(protocol.string, body)) ? 'sized' : 'Ok',
+    outcomeOf: (body) => (/"unit":[^}]*"nodeCount":\d/.test(decode(string, body)) ? 'sized' : 'Ok'),
     onClosed: ['Ok', 'NoAuth'],
   },
   readChanges: {
@@ -124,7 +139,7 @@ export const rulesByOperation: Readonly<Partial<Record<OpName, OperationRule>>> 
     requests: (path) =>
       [null, encodeCursor(cursorAt({ zxid: 0, digestHigh: 0, digestLow: 1_371_985_504 }))].map(
         (cursor) =>
-          encode(protocol.changesRequest, {
+          encode(changesRequest, {
             streamId: 1,
             path,
             scope: ChangeScope.subtree,
@@ -137,21 +152,21 @@ export const rulesByOperation: Readonly<Partial<Record<OpName, OperationRule>>> 
   },
   getHistory: {
     statement: 'It needs a verified login.',
-    requests: (path) => [encode(protocol.historyRequest, { path, before: null, limit: 100 })],
+    requests: (path) => [encode(historyRequest, { path, before: null, limit: 100 })],
     onClosed: refused,
   },
   getSubtreeHistory: {
     statement: 'It needs a verified login.',
     requests: (path) =>
       [0, 1, 2].map((group) =>
-        encode(protocol.subtreeHistoryRequest, { path, before: null, group, sinceMs: 0 }),
+        encode(subtreeHistoryRequest, { path, before: null, group, sinceMs: 0 }),
       ),
     onClosed: refused,
   },
   forgetHistory: {
     statement: "It needs a verified login, because it takes away the administrator's undo.",
-    requests: (path) => [encode(protocol.pathRecord, { path })],
-    outcomeOf: (body) => decode(protocol.forgetReply, body).code,
+    requests: (path) => [encode(pathRecord, { path })],
+    outcomeOf: (body) => decode(forgetReply, body).code,
     onClosed: refused,
   },
 }
@@ -167,7 +182,7 @@ const rawRecord: Codec<Uint8Array> = {
 }
 /** These change the handshake or the replies, and offer no operation. */
 const unannounced = new Set(['partitioned', 'named', 'keeperReplies', 'moves'])
-const capabilities = Object.entries(protocol.Capability)
+const capabilities = Object.entries(Capability)
   .filter(([name]) => !unannounced.has(name))
   .reduce((all, [, bit]) => all | bit, 0)
 
@@ -178,7 +193,7 @@ export async function askAnonymously(port: number, name: OpName, path: string): 
   for (const request of requests(path)) {
     const session = await RawSession.open(port, { capabilities })
     const auth = { type: 0, scheme: 'digest', auth: Buffer.from('admin:made up') }
-    await session.call(OpCode.auth, protocol.authPacket, auth)
+    await session.call(OpCode.auth, authPacket, auth)
     // A request to forget is repeated until its outcome is known.
     await until(async () => {
       let { err, body } = await session.call(OpCode[name], rawRecord, request)
@@ -196,5 +211,5 @@ export async function askAnonymously(port: number, name: OpName, path: string): 
 async function finalPage(session: RawSession, page: Uint8Array): Promise<Uint8Array> {
   if ((decode(changePage, page).flags & ChangePageFlag.pending) === 0) return page
   const { body } = await session.reply()
-  return finalPage(session, encode(changePage, decode(protocol.pushedChangePage, body).page))
+  return finalPage(session, encode(changePage, decode(pushedChangePage, body).page))
 }

@@ -5,9 +5,9 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import { until } from '../../../../harness/wait.ts'
-import type { RunningServer } from '../../src/index.ts'
+import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { Administrator } from '../../src/secrets/administrator.ts'
 import { JoinedServers, type Keys } from '../join/joined-servers.ts'
 

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { digestId, sessionPassword } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import {
   createEnsemble,
   type InProcessEnsemble,
@@ -11,7 +12,7 @@ import {
 } from '../../../../harness/in-process-ensemble.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { until } from '../../../../harness/wait.ts'
-import { consensusNames } from '../../src/index.ts'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { JoinedServers } from '../join/joined-servers.ts'
 
 const timeout = 120_000

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type SessionId, sessionPassword } from '@quorate/protocol'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import * as fc from 'fast-check'
 import { isSecretAnswer, isSecretQuestion } from '../../src/features/secrets/messages.ts'
 import { unsignedCursorsMs } from '../../src/secrets/ensemble-secret.ts'

@@ -1,6 +1,6 @@
 /** Members that exchange their secrets in memory. A test decides when each question arrives, and when its answer does. */
 import { createHash } from 'node:crypto'
-import type { SessionProtection } from '@quorate/cluster'
+import type { SessionProtection } from '@quorate/cluster/join/session-secret'
 import { SecretExchange } from '../../src/features/secrets/secret-exchange.ts'
 import { EnsembleSecret } from '../../src/secrets/ensemble-secret.ts'
 import type { StoredSecret } from '../../src/secrets/stored-secret.ts'

@@ -12,7 +12,7 @@ import {
 import { join } from 'node:path'
 import { beforeEach, describe, it, type TestContext } from 'node:test'
 import * as fc from 'fast-check'
-import { resolveConfig } from '@quorate/config'
+import { resolveConfig } from '@quorate/config/server-config'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { readLogMarker } from '../../src/storage/log-marker.ts'
 import { checkDataPlace, missingDataWarnings } from '../../src/storage/missing-data.ts'

@@ -2,16 +2,19 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import {
-  type ByteSource,
-  listSnapshots,
-  MemoryDisk,
-  SnapshotWriter,
-  writeSnapshot,
-} from '@quorate/log'
-import { encode, OpCode, openAcl, type SessionId, txn } from '@quorate/protocol'
-import { nativeDecompressor, nativePlatform, recoverTree } from '@quorate/server'
-import { Tree } from '@quorate/tree'
+import type { ByteSource } from '@quorate/log/disk/chunk-reader'
+import { listSnapshots } from '@quorate/log/disk/data-directories'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { nativeDecompressor } from '../../src/platform/native-gzip.ts'
+import { nativePlatform } from '../../src/platform/native-platform.ts'
+import { recoverTree } from '../../src/storage/recovered-tree.ts'
+import { Tree } from '@quorate/tree/tree'
 import * as fc from 'fast-check'
 import { compressionOptions } from '../../src/storage/snapshot-manager.ts'
 import { standaloneConfig } from '../server-fixture.ts'

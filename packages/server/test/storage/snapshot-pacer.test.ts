@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { snapshotWriterDefaults } from '@quorate/log'
+import { snapshotWriterDefaults } from '@quorate/log/snapshot/snapshot-writer'
 import { SnapshotPacer } from '../../src/storage/snapshot-pacer.ts'
 
 it('a snapshot is paced from a transaction until the server has been idle for a while', () => {

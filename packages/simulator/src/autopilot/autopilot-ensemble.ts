@@ -1,6 +1,8 @@
 /** A pool of machines that join and leave one ensemble. A machine keeps its name, and has another ID each time it joins. */
-import { JoinError, leaveCluster, type Policy } from '@quorate/cluster'
-import type { HostPort } from '@quorate/protocol'
+import type { Policy } from '@quorate/cluster/autopilot/policy'
+import { JoinError } from '@quorate/cluster/join/join-error'
+import { leaveCluster } from '@quorate/cluster/join/leave'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import { Host } from '../host.ts'
 import { Ensemble, type EnsembleOptions } from '../server/ensemble.ts'
 import type { World } from '../world.ts'

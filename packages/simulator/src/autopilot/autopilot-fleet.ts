@@ -1,5 +1,5 @@
 /** The servers of a run with autopilot. They are settled only when the ensemble has reached its target. */
-import { serverIdMax } from '@quorate/cluster'
+import { serverIdMax } from '@quorate/cluster/registry/id-allocation'
 import { EnsembleFleet } from '../server/fleet.ts'
 import type { Machine } from '../server/machine.ts'
 import type { World } from '../world.ts'

@@ -1,5 +1,5 @@
 /** The settings of a run with autopilot. Its timers are short, so that a run sees several replacements. */
-import type { Policy } from '@quorate/cluster'
+import type { Policy } from '@quorate/cluster/autopilot/policy'
 import type { VoterChangeBounds } from '../checkers/autopilot/voter-changes.ts'
 import type { Prng } from '../prng.ts'
 

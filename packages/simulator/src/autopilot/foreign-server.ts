@@ -4,7 +4,8 @@
  *
  * It never has a quorum, and so costs little. The checkers see only its effect on the first ensemble.
  */
-import { ProofGate, ProofPolicy } from '@quorate/cluster/internal'
+import { ProofGate } from '@quorate/cluster/peer-proof/proof-gate'
+import { ProofPolicy } from '@quorate/cluster/peer-proof/proof-policy'
 import { EnsembleServer } from '../server/ensemble-server.ts'
 import type { SimulatedMemberDriver } from '../server/simulated-member-driver.ts'
 import { usPerMs, type World } from '../world.ts'

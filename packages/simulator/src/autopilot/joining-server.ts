@@ -1,23 +1,16 @@
 /** A machine that runs `quorate server --join` with autopilot and `quorate.rejoin`. A founder may start from `server.N` lines. */
-import {
-  type AcceptorPorts,
-  type Agent,
-  enrol,
-  type IdentityStore,
-  JoinAcceptor,
-  JoinError,
-  type MemberIdentity,
-  MemberService,
-  type Policy,
-  type ServerIdentity,
-} from '@quorate/cluster'
-import {
-  type ProofGate,
-  ProofPolicy,
-  ProofWatch,
-  type StoredProof,
-} from '@quorate/cluster/internal'
-import { type HostPort, utf8Decode, utf8Encode } from '@quorate/protocol'
+import type { Agent } from '@quorate/cluster/agent/agent'
+import type { Policy } from '@quorate/cluster/autopilot/policy'
+import { type AcceptorPorts, JoinAcceptor } from '@quorate/cluster/join/acceptor'
+import { enrol, type IdentityStore } from '@quorate/cluster/join/enrolment'
+import type { MemberIdentity, ServerIdentity } from '@quorate/cluster/join/identity'
+import { JoinError } from '@quorate/cluster/join/join-error'
+import { MemberService } from '@quorate/cluster/join/member-service'
+import type { ProofGate } from '@quorate/cluster/peer-proof/proof-gate'
+import { ProofPolicy, type StoredProof } from '@quorate/cluster/peer-proof/proof-policy'
+import { ProofWatch } from '@quorate/cluster/peer-proof/proof-watch'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { type EnsembleOperator, EnsembleServer } from '../server/ensemble-server.ts'
 import type { SimulatedMemberDriver } from '../server/simulated-member-driver.ts'
 import { committedPath } from '../server/simulated-memberships.ts'

@@ -1,6 +1,7 @@
 /** The clock and the connections of the cluster code in one simulated process. Each event declares that it may settle promises. */
 import type { Clock, Link, LinkListener, Transport } from '@quorate/client/core'
-import { JoinCaller, type JoinCredential } from '@quorate/cluster'
+import { JoinCaller } from '@quorate/cluster/join/caller'
+import type { JoinCredential } from '@quorate/cluster/join/wire'
 import type { Host } from '../host.ts'
 import type { Network } from '../network/network.ts'
 import type { PromiseTurns } from '../promise-turns.ts'

@@ -1,5 +1,6 @@
 /** What the proof on the links between members needs from the simulator. */
-import type { ProofCipher, ProofGatePorts } from '@quorate/cluster/internal'
+import type { ProofGatePorts } from '@quorate/cluster/peer-proof/proof-gate'
+import type { ProofCipher } from '@quorate/cluster/peer-proof/proof-policy'
 import type { Host } from '../host.ts'
 import type { SimulatedMemberDriver } from '../server/simulated-member-driver.ts'
 import type { World } from '../world.ts'

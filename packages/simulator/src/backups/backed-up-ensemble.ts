@@ -1,7 +1,7 @@
 /** Scheduled backups on the servers of one simulation, with their faults, the clients that write marks, and the trial restores. */
-import type { BackupSettings } from '@quorate/backup'
-import type { StoredBackup } from '@quorate/log/internal'
-import { imageLeaseMs } from '@quorate/partition/internal'
+import type { BackupSettings } from '@quorate/backup/schedule/backup-status'
+import type { StoredBackup } from '@quorate/log/backup/stored-backups'
+import { imageLeaseMs } from '@quorate/partition/backup/image-queries'
 import type { Checker } from '../checkers/checker.ts'
 import { SimulatedClient } from '../client/simulated-client.ts'
 import { epochWallMs, Host } from '../host.ts'

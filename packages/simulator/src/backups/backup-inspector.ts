@@ -1,7 +1,8 @@
 /** An operator who reads the status and the listing of the backups, and tries to restore the times that they offer. */
-import type { BackupStatus } from '@quorate/backup'
-import { BackupError, type BackupState } from '@quorate/log'
-import type { StoredBackup } from '@quorate/log/internal'
+import type { BackupStatus } from '@quorate/backup/schedule/backup-status'
+import { BackupError } from '@quorate/log/backup/backup-error'
+import type { BackupState } from '@quorate/log/backup/backup-state'
+import type { StoredBackup } from '@quorate/log/backup/stored-backups'
 import { digestOf, viewTree } from '../history/tree-view.ts'
 import type { Prng } from '../prng.ts'
 import { isMark } from '../workload/marks.ts'

@@ -1,17 +1,16 @@
 /** The production schedule of backups in one process of a simulated server, with the ports that connect it to the simulation. */
-import {
-  type BackupEnvironment,
-  type BackupMembers,
-  BackupSchedule,
-  type BackupSettings,
-  type ScheduleParts,
-  sleep,
-  type SnapshotOutcome,
-} from '@quorate/backup'
-import { type Disk, MemoryDisk, rethrow, SnapshotWriter, writeSnapshot } from '@quorate/log'
-import { openConsistentImage } from '@quorate/partition'
-import { purePlatform } from '@quorate/protocol'
-import type { ServerReplica } from '@quorate/replica'
+import { type BackupEnvironment, sleep } from '@quorate/backup/environment'
+import type { BackupMembers } from '@quorate/backup/schedule/backup-peers'
+import { BackupSchedule, type ScheduleParts } from '@quorate/backup/schedule/backup-schedule'
+import type { SnapshotOutcome } from '@quorate/backup/schedule/backup-source'
+import type { BackupSettings } from '@quorate/backup/schedule/backup-status'
+import type { Disk } from '@quorate/log/disk/disk'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { openConsistentImage } from '@quorate/partition/backup/consistent-cut'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
 import { dataDirectory } from '../disk/simulated-disk.ts'
 import { PartitionServer } from '../partitions/servers/partition-server.ts'
 import type { Prng } from '../prng.ts'

@@ -1,5 +1,6 @@
 /** The questions that members ask each other about backups. They follow the state of the network's links, but open no connection. */
-import type { BackupSchedule, NoAnswer } from '@quorate/backup'
+import type { NoAnswer } from '@quorate/backup/schedule/backup-peers'
+import type { BackupSchedule } from '@quorate/backup/schedule/backup-schedule'
 import type { Host } from '../host.ts'
 import type { Network } from '../network/network.ts'
 import type { Prng } from '../prng.ts'

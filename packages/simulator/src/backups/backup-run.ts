@@ -3,7 +3,7 @@
  * and so is its successor. The restored ensembles are unpartitioned, and their only clients write marks, because the other checkers assume
  * a history that begins with an empty tree.
  */
-import { restoreEpochMargin } from '@quorate/log'
+import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
 import { KeptBackups } from '../checkers/backups/kept-backups.ts'
 import { RestoredStates } from '../checkers/backups/restored-states.ts'
 import { RestoredTokens } from '../checkers/backups/restored-tokens.ts'

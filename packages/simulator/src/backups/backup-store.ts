@@ -1,13 +1,13 @@
 /** The directory or bucket of a run's backups. It outlives every ensemble, and records what happens to the manifests. */
-import { snapshotName } from '@quorate/log'
+import { snapshotName } from '@quorate/log/disk/data-directories'
 import {
   type BackupManifest,
   findBackups,
   manifestName,
   parseManifest,
   type StoredBackup,
-} from '@quorate/log/internal'
-import { utf8Decode } from '@quorate/protocol'
+} from '@quorate/log/backup/stored-backups'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { BackupRemoved } from '../history/backup-observation.ts'
 import type { Prng } from '../prng.ts'
 import { FolderDisk } from './folder-disk.ts'

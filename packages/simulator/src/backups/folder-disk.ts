@@ -1,5 +1,6 @@
 /** A `MemoryDisk` that has folders, as the directory of backups needs. */
-import { DiskError, MemoryDisk } from '@quorate/log'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { DiskError } from '@quorate/log/disk/memory-file'
 
 export class FolderDisk extends MemoryDisk {
   /** A folder also exists while it has a file, which a crash may bring back. */

@@ -1,12 +1,15 @@
 /** Gives the servers of a new ensemble the files that `quorate restore` writes. */
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import {
-  type ConsensusName,
   formatHardState,
   hardStateFileName,
   memberHardState,
-} from '@quorate/consensus'
-import { MemoryDisk, rethrow, SnapshotWriter, writeSnapshot } from '@quorate/log'
-import { purePlatform, utf8Encode } from '@quorate/protocol'
+} from '@quorate/consensus/engine/hard-state'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { stateDirectory } from '../disk/file-damage.ts'
 import type { Machine } from '../server/machine.ts'
 import type { Restoration } from './backup-inspector.ts'

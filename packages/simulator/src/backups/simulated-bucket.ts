@@ -1,6 +1,11 @@
 /** The bucket of the backups, as one process sees it after the retries of its S3 client. */
-import { type BucketEntry, collect, type ObjectStore, type UploadOptions } from '@quorate/backup'
-import { utf8Encode } from '@quorate/protocol'
+import {
+  type BucketEntry,
+  collect,
+  type ObjectStore,
+  type UploadOptions,
+} from '@quorate/backup/directory/object-store'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Prng } from '../prng.ts'
 import { usPerMs, type World } from '../world.ts'
 import type { BackupStore } from './backup-store.ts'

@@ -1,14 +1,11 @@
 /** The child process in which a server works on its backups. It ends with the server, or when the server closes it. */
-import {
-  BackupDirectory,
-  type BackupEnvironment,
-  type BackupMedium,
-  BucketMedium,
-  type DirectoryCalls,
-  DirectoryError,
-  FileMedium,
-} from '@quorate/backup'
-import type { Disk } from '@quorate/log'
+import { BackupDirectory } from '@quorate/backup/directory/backup-directory'
+import type { BackupMedium } from '@quorate/backup/directory/backup-medium'
+import { BucketMedium } from '@quorate/backup/directory/bucket-medium'
+import { type DirectoryCalls, DirectoryError } from '@quorate/backup/directory/directory-calls'
+import { FileMedium } from '@quorate/backup/directory/file-medium'
+import type { BackupEnvironment } from '@quorate/backup/environment'
+import type { Disk } from '@quorate/log/disk/disk'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { World } from '../world.ts'

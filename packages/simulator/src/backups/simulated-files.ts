@@ -1,6 +1,7 @@
 /** The file system of the backups, as one process sees it. Its machine can lose power in the middle of a call of the medium. */
-import type { BackupFiles } from '@quorate/backup'
-import { type Disk, DiskError, type DiskFile, type Done, type WriteOptions } from '@quorate/log'
+import type { BackupFiles } from '@quorate/backup/directory/file-medium'
+import type { Disk, DiskFile, Done, WriteOptions } from '@quorate/log/disk/disk'
+import { DiskError } from '@quorate/log/disk/memory-file'
 import type { BackupStore } from './backup-store.ts'
 
 export class SimulatedFiles implements BackupFiles, Disk {

@@ -1,13 +1,11 @@
 /** Runs the decisions of `quorate restore` on a copy of the store, so that later writes of the servers do not disturb it. */
-import {
-  chooseEpoch,
-  highestZxidAround,
-  loadScheduled,
-  type RestorePorts,
-} from '@quorate/backup/restore'
-import type { BackupState } from '@quorate/log'
-import { findBackups, manifestName } from '@quorate/log/internal'
-import { purePlatform } from '@quorate/protocol'
+import { loadScheduled } from '@quorate/backup/restore/load-scheduled'
+import { highestZxidAround } from '@quorate/backup/restore/neighbouring-backups'
+import type { RestorePorts } from '@quorate/backup/restore/restore-ports'
+import { chooseEpoch } from '@quorate/backup/restore/restored-epoch'
+import type { BackupState } from '@quorate/log/backup/backup-state'
+import { findBackups, manifestName } from '@quorate/log/backup/stored-backups'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { BackupStore } from './backup-store.ts'
 import { FolderDisk } from './folder-disk.ts'
 

@@ -1,5 +1,8 @@
 /** Checks that the outcome of a client library call matches the reply on the wire. */
-import { errorName, ErrorCode, isEphemeral, type MultiResult, OpCode } from '@quorate/protocol'
+import { isEphemeral } from '@quorate/protocol/client/create-mode'
+import { ErrorCode, errorName } from '@quorate/protocol/client/error-code'
+import type { MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Answer, Operation, Outcome as WriteOutcome } from '../client/operation.ts'
 import { textOf } from '../client/operation-codec.ts'
 import type { Replied, Returned } from '../history/observation.ts'

@@ -2,7 +2,8 @@
  * A model of one real client. From the client's calls and the messages on its connections, it derives what the client must report to its
  * caller. {@link ClientPromises} lists the rules. Methods return a description of the violation when one is broken.
  */
-import { ErrorCode, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { watchKind } from '../client/client-watches.ts'
 import { describe, isWrite, type Operation, type Outcome } from '../client/operation.ts'
 import type {

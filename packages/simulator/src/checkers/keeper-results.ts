@@ -1,11 +1,8 @@
-import {
-  ErrorCode,
-  isEphemeral,
-  OpCode,
-  type SessionId,
-  type Txn,
-  type TxnBody,
-} from '@quorate/protocol'
+import { isEphemeral } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { describe, hasKeeperWrite, type Operation, writesIn } from '../client/operation.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { Observation, Replied } from '../history/observation.ts'

@@ -10,7 +10,8 @@
  * The check is partitioned by register (linearizability is local: Herlihy and Wing 1990), and searches each history separately at the end
  * of the run; see {@link isLinearizable}. A search that exceeds its limit is reported as a failure.
  */
-import { ErrorCode, type SessionId } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { isLinearizable as isLinearizableRead, type Operation } from '../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../history/observation.ts'
 import { CommittedCursor, type TxnHistory } from '../history/txn-history.ts'

@@ -1,4 +1,4 @@
-import type { MultiResult } from '@quorate/protocol'
+import type { MultiResult } from '@quorate/protocol/client/multi-records'
 import type { Operation } from '../client/operation.ts'
 import { textOf } from '../client/operation-codec.ts'
 import type { Observation } from '../history/observation.ts'

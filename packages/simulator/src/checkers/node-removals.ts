@@ -1,4 +1,5 @@
-import { OpCode, type Txn } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import { containerOwner } from '../history/model-tree.ts'
 import type { Observation } from '../history/observation.ts'

@@ -1,5 +1,7 @@
 /** Compares the transaction and the reply of a request that has ClickHouse Keeper's writes with the model's prediction. */
-import { ErrorCode, OpCode, type TxnBody } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { type Answer, describe, type Operation, writesIn } from '../client/operation.ts'
 import type { Prediction } from '../history/write-prediction.ts'
 import { isDone } from './write-transaction.ts'

@@ -1,4 +1,7 @@
-import { ErrorCode, OpCode, type Txn, type TxnBody, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation, Replied } from '../history/observation.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../history/txn-history.ts'
 import { effectiveBodies } from '../history/txn-steps.ts'

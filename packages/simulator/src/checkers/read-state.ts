@@ -1,4 +1,7 @@
-import { ErrorCode, OpCode, type Stat, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { textOf } from '../client/operation-codec.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { ModelNode } from '../history/model-tree.ts'

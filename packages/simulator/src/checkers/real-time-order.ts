@@ -1,4 +1,5 @@
-import { ErrorCode, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isLinearizable, isWrite } from '../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../history/observation.ts'
 import { formatZxid } from '../history/txn-history.ts'

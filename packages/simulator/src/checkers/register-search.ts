@@ -1,5 +1,5 @@
 /** The sequential model of a register: a node that is created, read, and written either unconditionally or by compare-and-set. */
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
   findLinearization,
   type SequentialModel,

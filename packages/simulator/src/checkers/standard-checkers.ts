@@ -1,4 +1,4 @@
-import type { ConsensusName } from '@quorate/consensus'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { voterChangeBounds } from '../autopilot/autopilot-settings.ts'
 import { CommittedTree } from '../history/committed-tree.ts'
 import { TxnHistory } from '../history/txn-history.ts'

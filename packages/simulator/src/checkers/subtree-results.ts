@@ -1,4 +1,5 @@
-import { ErrorCode, OpCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { describe } from '../client/operation.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { Observation, Replied } from '../history/observation.ts'

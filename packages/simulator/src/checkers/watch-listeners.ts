@@ -1,5 +1,5 @@
 /** A minimal model of one real client's watches and the calls that set them. It determines which listeners an event is for. */
-import { EventType } from '@quorate/protocol'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import type { WatchLists } from '../client/operation.ts'
 
 type Kind = keyof WatchLists

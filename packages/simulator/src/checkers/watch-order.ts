@@ -8,8 +8,11 @@
  * 4. For a tenant, these rules apply to exactly the events that its grants permit, from the moment that they do.
  * 5. setWatches may report an unchanged node only if the rules at its zxid have been replaced, or hid the node from a tenant.
  */
-import { ErrorCode, EventType, OpCode, type Zxid } from '@quorate/protocol'
-import { accessPath } from '@quorate/replica/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { accessPath } from '@quorate/replica/access/access-rules'
 import { watchKind } from '../client/client-watches.ts'
 import type { WatchLists } from '../client/operation.ts'
 import { textOf } from '../client/operation-codec.ts'

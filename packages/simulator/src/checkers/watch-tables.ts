@@ -1,5 +1,5 @@
 /** A minimal model of the watches that a server must keep for one connection. */
-import { EventType, WatcherType } from '@quorate/protocol'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
 import type { WatchLists } from '../client/operation.ts'
 import type { Step } from '../history/txn-steps.ts'
 

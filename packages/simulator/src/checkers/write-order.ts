@@ -1,4 +1,5 @@
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../history/observation.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../history/txn-history.ts'
 import { type Checker, committingTypes } from './checker.ts'

@@ -1,4 +1,7 @@
-import { ErrorCode, OpCode, type SessionId, type Txn, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Outcome } from '../client/operation.ts'
 import type { Observation } from '../history/observation.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../history/txn-history.ts'

@@ -1,13 +1,8 @@
 /** Checks that a transaction matches both the client's request and the reply. */
-import {
-  CreateMode,
-  ErrorCode,
-  hasTtl,
-  isEphemeral,
-  isSequential,
-  OpCode,
-  type TxnBody,
-} from '@quorate/protocol'
+import { CreateMode, hasTtl, isEphemeral, isSequential } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { hasKeeperWrite, type WriteOperation } from '../client/operation.ts'
 import { textOf } from '../client/operation-codec.ts'
 import type { Replied } from '../history/observation.ts'

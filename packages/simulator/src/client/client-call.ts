@@ -10,15 +10,10 @@ import {
   type ZooKeeper,
   ZooKeeperError,
 } from '@quorate/client/core'
-import {
-  CreateMode,
-  ErrorCode,
-  type ErrorName,
-  isEphemeral,
-  isSequential,
-  type MultiResult,
-  OpCode,
-} from '@quorate/protocol'
+import { CreateMode, isEphemeral, isSequential } from '@quorate/protocol/client/create-mode'
+import { ErrorCode, type ErrorName } from '@quorate/protocol/client/error-code'
+import type { MultiResult } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Answer, Operation, WriteOperation } from './operation.ts'
 
 export interface CallSettings {

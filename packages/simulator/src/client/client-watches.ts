@@ -1,5 +1,5 @@
 /** Tracks a client's watches, as a client library does, to restore them on the next connection. */
-import { EventType } from '@quorate/protocol'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import type { Operation, WatchLists } from './operation.ts'
 
 type Kind = keyof WatchLists

@@ -1,14 +1,10 @@
 /** The simulated environment of the client library: its network, clock and randomness. A link can add a move notice to its server's output. */
 import type { Clock, Link, LinkListener, World as ClientWorld } from '@quorate/client/core'
-import {
-  concatBytes,
-  encode,
-  int,
-  moveNotice,
-  purePlatform,
-  replyHeader,
-  Xid,
-} from '@quorate/protocol'
+import { moveNotice, replyHeader } from '@quorate/protocol/client/connect-records'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
+import { encode, int } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { Host } from '../host.ts'
 import type { Network } from '../network/network.ts'
 import type { Prng } from '../prng.ts'

@@ -5,18 +5,17 @@
  * 1. The tap only reads. The client receives the same bytes after the tap has reported them.
  * 2. A connection belongs to the session from the server's connect response until either side closes it.
  */
+import { watcherEvent } from '@quorate/protocol/client/client-records'
 import {
   connectRequest,
   connectResponse,
-  decode,
-  ErrorCode,
-  EventType,
-  formatSessionId,
   replyHeaderLength,
-  type SessionId,
-  watcherEvent,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { decode } from '@quorate/protocol/jute/codec'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { ClientMoment } from '../history/observation.ts'
 import type { Host } from '../host.ts'
 import type { World } from '../world.ts'

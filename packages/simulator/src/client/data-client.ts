@@ -7,7 +7,7 @@
  * A result is reported in the event that produced it or soon after, because recipes resume through long promise chains.
  */
 import { type StateChange, type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { utf8Decode } from '@quorate/protocol'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import {
   type AnyZooKeeper,
   atomicInteger,

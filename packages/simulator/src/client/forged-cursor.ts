@@ -1,7 +1,7 @@
 /** Edits a genuine cursor so that it reaches further back. It knows the layouts, as anyone can. */
-import { cursorText, parseCursor } from '@quorate/client/internal-core'
-import { readInt32, readLong, writeInt32, writeLong } from '@quorate/protocol'
-import { openEnvelope } from '@quorate/replica/internal'
+import { cursorText, parseCursor } from '@quorate/client/changes/cursor-text'
+import { readInt32, readLong, writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { openEnvelope } from '@quorate/replica/change-streams/serving/past-guard'
 import type { Prng } from '../prng.ts'
 
 /** A gateway's cursor has a count and then its positions, each of which begins with its group. */

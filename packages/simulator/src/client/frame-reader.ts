@@ -1,4 +1,4 @@
-import { concatBytes, readInt32 } from '@quorate/protocol'
+import { concatBytes, readInt32 } from '@quorate/protocol/jute/bytes'
 
 const nothing: Uint8Array = new Uint8Array(0)
 

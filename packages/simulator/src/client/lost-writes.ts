@@ -1,12 +1,8 @@
 /** The writes of a protocol-level client whose replies were lost. The client asks for their outcomes once, on its next connection. */
-import {
-  createdPathsProof,
-  type EndedSession,
-  isSequential,
-  OpCode,
-  type SessionId,
-  type Zxid,
-} from '@quorate/protocol'
+import { isSequential } from '@quorate/protocol/client/create-mode'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { createdPathsProof, type EndedSession } from '@quorate/protocol/client/outcome-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { type Answer, isWrite, type Operation, writesIn } from './operation.ts'
 import { decodeOutcomes } from './operation-decoder.ts'
 

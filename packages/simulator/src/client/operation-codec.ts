@@ -1,46 +1,42 @@
 /** Encodes operations as wire requests, and decodes replies into answers. */
+import { openAcl } from '@quorate/protocol/client/acl'
 import {
-  AddWatchMode,
   addWatchRequest,
   authPacket,
-  checkStatRequest,
-  type Codec,
   create2Response,
-  CreateMode,
   createRequest,
   createTtlRequest,
-  deleteSubtreeRequest,
   getAllChildrenNumberResponse,
   getChildren2Response,
   getDataResponse,
   getEphemeralsResponse,
-  hasTtl,
-  JuteReader,
-  JuteWriter,
-  type MultiOp,
-  multiRequest,
-  multiResponse,
-  OpCode,
-  openAcl,
-  outcomesRequest,
-  pathLimitRequest,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
-  readInt32,
-  readLong,
   reconfigRequest,
-  type ReplyHeader,
-  replyHeaderLength,
-  requestHeader,
   setAclRequest,
   setDataRequest,
   setWatches2Request,
   statResponse,
-  utf8Encode,
   watchTypeRequest,
-  writeInt32,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import {
+  type ReplyHeader,
+  replyHeaderLength,
+  requestHeader,
+} from '@quorate/protocol/client/connect-records'
+import { CreateMode, hasTtl } from '@quorate/protocol/client/create-mode'
+import { checkStatRequest, pathLimitRequest } from '@quorate/protocol/client/keeper-records'
+import { deleteSubtreeRequest } from '@quorate/protocol/client/large-tree-records'
+import { type MultiOp, multiRequest, multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { outcomesRequest } from '@quorate/protocol/client/outcome-records'
+import { AddWatchMode } from '@quorate/protocol/client/watch-event'
+import { readInt32, readLong, writeInt32 } from '@quorate/protocol/jute/bytes'
+import type { Codec } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { charsOf } from '../history/tree-view.ts'
 import {
   type Answer,

@@ -1,32 +1,32 @@
 /** Decodes a real client's requests into the plain data that checkers use. */
 import {
   addWatchRequest,
-  AddWatchMode,
-  type Codec,
-  type CreateMode,
   createRequest,
   createTtlRequest,
   getChildrenResponse,
-  JuteReader,
-  type MultiOp,
-  multiRequest,
-  OpCode,
-  outcomesRequest,
-  outcomesResponse,
-  OutcomeState,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   reconfigRequest,
-  requestHeader,
   setAclRequest,
   setDataRequest,
-  type SetWatches2Request,
   setWatches2Request,
+  type SetWatches2Request,
   setWatchesRequest,
-  type WatcherType,
   watchTypeRequest,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { requestHeader } from '@quorate/protocol/client/connect-records'
+import type { CreateMode } from '@quorate/protocol/client/create-mode'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import {
+  outcomesRequest,
+  outcomesResponse,
+  OutcomeState,
+} from '@quorate/protocol/client/outcome-records'
+import { AddWatchMode, type WatcherType } from '@quorate/protocol/client/watch-event'
+import type { Codec } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import {
   type Answer,
   isKeeperWrite,

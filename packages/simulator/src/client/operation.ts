@@ -1,14 +1,12 @@
 /** The requests and replies of simulated clients as plain data, which is brief to write in workloads and easy to check. */
-import type {
-  Acl,
-  CreateMode,
-  DeleteSubtreeRequest,
-  MultiResult,
-  OutcomesRequest,
-  Stat,
-  WatcherType,
-  Zxid,
-} from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { CreateMode } from '@quorate/protocol/client/create-mode'
+import type { DeleteSubtreeRequest } from '@quorate/protocol/client/large-tree-records'
+import type { MultiResult } from '@quorate/protocol/client/multi-records'
+import type { OutcomesRequest } from '@quorate/protocol/client/outcome-records'
+import type { Stat } from '@quorate/protocol/client/stat'
+import type { WatcherType } from '@quorate/protocol/client/watch-event'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export type WriteOperation =
   | {

@@ -1,14 +1,10 @@
 /** A process that reads the past of `workload/past.ts` in every way. The owner also changes the nodes, and undoes their deletes. */
 import { type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { hasEnded, readSubtreePage } from '@quorate/client/internal-core'
-import {
-  ChangeFlag,
-  ChangeStatus,
-  ChangeType,
-  type SubtreeHistoryRequest,
-  type SubtreeRecord,
-  type Zxid,
-} from '@quorate/protocol'
+import { readSubtreePage } from '@quorate/client/changes/undo-calls'
+import { hasEnded } from '@quorate/client/session/session-state'
+import { ChangeFlag, ChangeStatus, ChangeType } from '@quorate/protocol/client/change-records'
+import type { SubtreeHistoryRequest, SubtreeRecord } from '@quorate/protocol/client/subtree-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { PastRead } from '../history/stream-observation.ts'
 import { charsOf } from '../history/tree-view.ts'
 import type { Host } from '../host.ts'

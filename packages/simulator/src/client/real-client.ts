@@ -7,7 +7,8 @@
  * 2. The process checks nothing itself.
  */
 import { type Change, type StateChange, type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { ErrorCode, EventType } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import type { Host } from '../host.ts'
 import type { Workload } from '../workload/workload.ts'
 import { AbortByHand } from './abort-by-hand.ts'

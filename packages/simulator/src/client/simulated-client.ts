@@ -7,22 +7,19 @@
  * 3. The client tries the servers in its own order, and resumes its session on each.
  * 4. A session that only a read-only server knows is abandoned when the client leaves that server.
  */
+import { watcherEvent } from '@quorate/protocol/client/client-records'
 import {
   Capability,
-  type ConnectResponse,
   connectRequest,
   connectResponse,
-  decode,
-  encode,
-  ErrorCode,
-  EventType,
-  formatSessionId,
+  type ConnectResponse,
   replyHeaderLength,
-  type SessionId,
-  watcherEvent,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { Appointment } from '../scheduler.ts'

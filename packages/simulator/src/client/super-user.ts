@@ -1,5 +1,5 @@
 /** The user who may change the membership. */
-import { digestId } from '@quorate/protocol'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 
 /** The credentials that a client presents. */
 export const superCredentials = 'super:of the simulation'

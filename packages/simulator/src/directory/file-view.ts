@@ -1,5 +1,5 @@
 /** The simulator's own model of a data directory. It shares no code with the product's inventory or rule of removal. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export interface RetentionSettings {
   readonly snapRetainCount: number

@@ -1,18 +1,18 @@
 /** Runs the production manager of a replica's files as a real server does, and shows the checkers each removal. */
-import type { LogCode } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
-import type { ServerDriver, ServerReplica } from '@quorate/replica'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { ServerDriver } from '@quorate/replica/composition/server-driver'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import { DataDirectory } from '@quorate/replica/directory/data-directory'
+import { DirectoryManager, type Measurement } from '@quorate/replica/directory/directory-manager'
+import { runTask } from '@quorate/replica/directory/disk-task'
 import {
-  DataDirectory,
-  DirectoryManager,
   estimatedLack,
   type Lack,
   makeRoom,
-  type Measurement,
-  runTask,
-  SpaceLedger,
   stoppedDataOf,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/directory/make-room'
+import { SpaceLedger } from '@quorate/replica/directory/space-ledger'
 import { corruptNewestSnapshot, isRepairing } from '../disk/file-damage.ts'
 import { codeOf, type SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { RoomSought, Survey } from '../history/directory-observation.ts'

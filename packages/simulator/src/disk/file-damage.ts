@@ -1,7 +1,14 @@
 /** Damages the files of a server, as a failing disk or a careless operator would. */
-import { type DataFile, listLogs, listSnapshots, versionDirectory } from '@quorate/log'
-import { backupRecordName, readDurableMark, repairNoteName } from '@quorate/log/internal'
-import { counterOf } from '@quorate/protocol'
+import {
+  type DataFile,
+  listLogs,
+  listSnapshots,
+  versionDirectory,
+} from '@quorate/log/disk/data-directories'
+import { backupRecordName } from '@quorate/log/backup/stored-backups'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import { repairNoteName } from '@quorate/log/damage/repair-note'
+import { counterOf } from '@quorate/protocol/txn/zxid'
 import { charsOf } from '../history/tree-view.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'

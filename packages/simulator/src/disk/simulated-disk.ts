@@ -2,17 +2,18 @@
  * A server's disk in virtual time. It wraps the log package's MemoryDisk. Writes and fsyncs complete in order, each after a delay, and can
  * fail while a fault is active.
  */
-import {
-  type Disk,
-  type DiskBackground,
-  DiskError,
-  type DiskFile,
-  type Done,
-  MemoryDisk,
-  type Reply,
-  type WriteOptions,
-} from '@quorate/log'
-import { callBlocking, CallsInFlight, readFile } from '@quorate/log/internal'
+import type {
+  Disk,
+  DiskBackground,
+  DiskFile,
+  Done,
+  Reply,
+  WriteOptions,
+} from '@quorate/log/disk/disk'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { DiskError } from '@quorate/log/disk/memory-file'
+import { callBlocking, CallsInFlight } from '@quorate/log/disk/background'
+import { readFile } from '@quorate/log/disk/read-file'
 import type { Part } from '../event-log.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'

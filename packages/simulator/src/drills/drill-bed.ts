@@ -1,5 +1,5 @@
 /** The servers of a recovery drill, and their form without partitioning. */
-import { parseMembership } from '@quorate/consensus'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { standardCheckers } from '../checkers/standard-checkers.ts'
 import { PeerMessageTap } from '../network/peer-message-tap.ts'
 import type { BedOptions } from '../partitions/bed/bed-options.ts'

@@ -2,7 +2,7 @@
  * Runs a recovery drill. It has an ensemble of its own, with the default timeouts instead of the simulator's short ones, a small tree and
  * few clients. Minutes of virtual time are therefore cheap, and a drill can be replayed without the rest of its seed's run.
  */
-import { engineDefaults } from '@quorate/consensus'
+import { engineDefaults } from '@quorate/consensus/engine/engine-options'
 import { ClosedQuorum } from '../checkers/consensus/closed-quorum.ts'
 import { ServiceRecovery } from '../checkers/consensus/service-recovery.ts'
 import { Healing } from '../checkers/recipes/healing.ts'

@@ -1,6 +1,6 @@
 /** The recovery drills. Each applies one lasting fault to a healthy ensemble, and states when service is due. */
-import { engineDefaults } from '@quorate/consensus'
-import { CreateMode } from '@quorate/protocol'
+import { engineDefaults } from '@quorate/consensus/engine/engine-options'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { calmDisk } from '../disk/simulated-disk.ts'
 import type { EnsembleServer } from '../server/ensemble-server.ts'
 import { usPerMs } from '../world.ts'

@@ -8,9 +8,9 @@ import {
   memberHardState,
   newClusterId,
   parseHardState,
-} from '@quorate/consensus'
-import { discardMarkerName, discardMarkerText } from '@quorate/log/internal'
-import { utf8Decode, utf8Encode } from '@quorate/protocol'
+} from '@quorate/consensus/engine/hard-state'
+import { discardMarkerName, discardMarkerText } from '@quorate/log/damage/discard-marker'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { KeptCommits, linkPath } from '../checkers/consensus/kept-commits.ts'
 import { ServerFailures } from '../checkers/consensus/server-failures.ts'
 import { stateDirectory } from '../disk/file-damage.ts'

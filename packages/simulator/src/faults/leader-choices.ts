@@ -4,7 +4,7 @@
  * 1. The leader hands over only to a voter that is in sync. If the leader itself is named, it suspends `quorate.leaderZone` for its term.
  * 2. With a leader zone, the previous leader repeats the request to the named server once it follows that server. The request may be lost.
  */
-import { isLearnerInSync } from '@quorate/consensus/internal'
+import { isLearnerInSync } from '@quorate/consensus/quorum/health'
 import type { Prng } from '../prng.ts'
 import type { Appointment } from '../scheduler.ts'
 import type { Ensemble } from '../server/ensemble.ts'

@@ -1,5 +1,5 @@
 /** What the checkers see of backups and restores. Times are true wall-clock times, unless they come from a backup. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** An ensemble starts. The first one of a run is number 0, and each later one has been restored. */
 export interface EnsembleStarted {

@@ -1,5 +1,5 @@
 /** The tree built from the committed transactions. Checkers share it, so each transaction is applied only once. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ModelTree, type ModelNode } from './model-tree.ts'
 import { CommittedCursor, type TxnHistory } from './txn-history.ts'
 

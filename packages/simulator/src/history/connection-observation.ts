@@ -1,6 +1,6 @@
 /** What the checkers see of connections at a server's end. A client may have left a connection long before its server notices. */
-import type { SessionId } from '@quorate/protocol'
-import type { ReleaseReason } from '@quorate/replica'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { ReleaseReason } from '@quorate/replica/hold/release-reason'
 
 interface ServerMoment {
   readonly server: string

@@ -1,5 +1,5 @@
 /** What the checkers see of a replica's files and their volume. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { FileView, RetentionSettings } from '../directory/file-view.ts'
 
 /** The facts when the server last took its inventory, and so decided. */

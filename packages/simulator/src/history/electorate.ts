@@ -4,7 +4,10 @@
  * Without groups, a quorum is a majority of the voters. With groups, it is more than half of the weight in each of a majority of the groups
  * that have any weight.
  */
-import { OpCode, type Txn, utf8Decode, type Zxid } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export interface Electorate {
   /** The zxid of the transaction that created this membership. */

@@ -1,5 +1,5 @@
 /** What the applications of `drill.healing` report. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 
 /** Every server serves, and every client can reach it. */
 export interface RecipesDue {

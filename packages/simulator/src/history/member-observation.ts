@@ -3,7 +3,7 @@
  * that fire when watches are re-registered. Those events have no zxid, and can reflect a newer state than the client's own zxid. No
  * observation reflects more than is committed when it is reported.
  */
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 
 /** A process starts to maintain a node with this value. If the value is undefined, any value is acceptable. */
 export interface NodeWanted {

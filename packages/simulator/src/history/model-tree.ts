@@ -6,16 +6,10 @@
  * 2. Nodes below /zookeeper have special counters and are left out. The exception is that {@link ModelTree.nodeAt} knows when the
  *    membership node changed, so that watches on it can be checked.
  */
-import {
-  type Acl,
-  makeZxid,
-  OpCode,
-  Perms,
-  type SessionId,
-  type Txn,
-  type TxnBody,
-  type Zxid,
-} from '@quorate/protocol'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import { addresses } from '../workload/guarded.ts'
 import { charsOf, type NodeView } from './tree-view.ts'
 import { effectiveBodies, parentOf } from './txn-steps.ts'

@@ -1,5 +1,5 @@
 /** Searches the states that a node had during a range of zxids, any of which a reader could have seen. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ModelNode, NodeState } from './model-tree.ts'
 
 /** Before its first state, a node does not exist. */

@@ -13,8 +13,10 @@
  * A term is one period of service as leader, follower or observer. Outside a term, a member may apply uncommitted transactions from its
  * log, which a later `historyCut` or `loaded` may discard. During a term, every applied transaction is committed.
  */
-import type { HardState } from '@quorate/consensus'
-import type { EventType, SessionId, Txn, Zxid } from '@quorate/protocol'
+import type { HardState } from '@quorate/consensus/engine/hard-state'
+import type { EventType } from '@quorate/protocol/client/watch-event'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Answer, Operation } from '../client/operation.ts'
 import type { Commit } from '../partitions/model/combined-history.ts'
 import type { BackupObservation } from './backup-observation.ts'

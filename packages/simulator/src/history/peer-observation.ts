@@ -1,5 +1,5 @@
 /** Observations of the links between Zab's learners and their leaders or observer masters. */
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 
 /** The request, transaction or revalidation in a packet. A revalidation has only a session. */
 export interface PacketSubject {

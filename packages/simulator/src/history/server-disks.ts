@@ -1,6 +1,6 @@
 /** What each Raft or Paxos server would find on its disk if the power failed now, derived from observations. */
-import type { HardState } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
+import type { HardState } from '@quorate/consensus/engine/hard-state'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type Electorate, electorateOf, reconfigurationIn } from './electorate.ts'
 import type { HardStateOnDisk, Observation } from './observation.ts'
 import type { HistoryEntry, TxnHistory } from './txn-history.ts'

@@ -4,7 +4,8 @@
  *
  * Only nodes below `root` are tracked. Their paths come from the transactions that created them, and their states from the committed tree.
  */
-import { OpCode, type Zxid } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from './committed-tree.ts'
 import type { ModelNode } from './model-tree.ts'
 import type { Span } from './node-states.ts'

@@ -1,5 +1,5 @@
 /** What the checkers see of a server's key-value store. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** The current store of a server holds the tree at this zxid. */
 export interface StoreChanged {

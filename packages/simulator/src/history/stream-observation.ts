@@ -1,5 +1,6 @@
 /** What readers of change streams and node histories are given (see `client/stream-client.ts`), and what servers retain for them. */
-import type { SessionId, Stat, Zxid } from '@quorate/protocol'
+import type { Stat } from '@quorate/protocol/client/stat'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 
 /** The nodes that a stream covers, and whether it begins with a listing of them. */
 export interface StreamTarget {

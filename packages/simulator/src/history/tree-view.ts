@@ -1,7 +1,8 @@
 /** A tree as plain data, to compare with another or with a model. */
-import type { SessionId, Zxid } from '@quorate/protocol'
-import { accessPath } from '@quorate/replica/internal'
-import { rootNode, type Tree } from '@quorate/tree'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { accessPath } from '@quorate/replica/access/access-rules'
+import { rootNode } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 
 export interface NodeView {
   /** One character per byte, or null for null data. */

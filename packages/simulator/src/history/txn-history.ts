@@ -6,7 +6,9 @@
  * 1. Each zxid has one entry, because each epoch has one leader. Only a standalone server may reuse an uncommitted zxid, after a crash.
  * 2. A committed transaction stays committed, and never follows an uncommitted one.
  */
-import { encode, type Txn, txn as txnCodec, type Zxid } from '@quorate/protocol'
+import { encode } from '@quorate/protocol/jute/codec'
+import { type Txn, txn as txnCodec } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export interface HistoryEntry {
   readonly zxid: Zxid

@@ -1,5 +1,7 @@
 /** The changes that a transaction makes to the tree, in order, expressed as watch events. */
-import { EventType, OpCode, type Txn, type TxnBody } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
 
 export interface Step {
   readonly event: EventType

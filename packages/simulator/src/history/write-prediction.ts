@@ -1,15 +1,12 @@
 /** Predicts what writes do in a given state of the tree. Each write of a multi sees the effects of those before it. ACLs and quotas are ignored. */
-import {
-  ErrorCode,
-  isEphemeral,
-  isSequential,
-  OpCode,
-  openAcl,
-  type SessionId,
-  type Stat,
-  type TxnBody,
-  utf8Encode,
-} from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { isEphemeral, isSequential } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { WriteOperation } from '../client/operation.ts'
 import { type ModelNode, ModelTree } from './model-tree.ts'
 import { isSessionOwner } from './tree-view.ts'

@@ -4,15 +4,10 @@
  * Only links to a leader are disguised, and only those that open before the faults end. Elsewhere a mixed ensemble promises less than the
  * checkers demand: an observer's client can see a substituted error, and an election can stall during a reconfiguration.
  */
-import {
-  makeZxid,
-  PacketType,
-  PeerCapability,
-  readInt32,
-  writeInt32,
-  writeLong,
-  type Zxid,
-} from '@quorate/protocol'
+import { readInt32, writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Checker } from '../checkers/checker.ts'
 import type { Observation } from '../history/observation.ts'
 import type { Endpoint } from './endpoint.ts'

@@ -7,8 +7,8 @@
  * 4. While the link is blocked, everything is buffered. Delivery resumes in order when the link heals.
  * 5. If the link drops a packet, delivery resumes only with a later retransmission.
  */
-import { isProofLine } from '@quorate/cluster/internal'
-import { ByteArena } from '@quorate/protocol'
+import { isProofLine } from '@quorate/cluster/peer-proof/proof-lines'
+import { ByteArena } from '@quorate/protocol/jute/byte-arena'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { World } from '../world.ts'

@@ -1,6 +1,6 @@
 /** Decodes what Raft and Paxos servers send each other, and reports the votes and acknowledgements, which must be durable. */
-import { replicationWire } from '@quorate/consensus'
-import { QuorumPacketSplitter } from '@quorate/protocol'
+import * as replicationWire from '@quorate/consensus/replication/network/replication-wire'
+import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
 import type { World } from '../world.ts'
 import type { Endpoint } from './endpoint.ts'
 

@@ -1,15 +1,11 @@
 /** Decodes what Zab's learners exchange with their leaders and observer masters, and reports it. */
-import {
-  decodeRequestData,
-  designatedLeaderLength,
-  PacketType,
-  purePlatform,
-  QuorumPacketSplitter,
-  readInt32,
-  sessionIdOf,
-  txnSession,
-  txnType,
-} from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { decodeRequestData, designatedLeaderLength } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
+import { sessionIdOf } from '@quorate/protocol/txn/zxid'
 import type { ZabPacketSent } from '../history/peer-observation.ts'
 import type { World } from '../world.ts'
 import type { ApacheDisguise } from './apache-disguise.ts'

@@ -1,13 +1,10 @@
 /** Runs many seeds, and prints a report for each that fails, followed by a summary. */
 import { performance } from 'node:perf_hooks'
-import {
-  reportRun,
-  runRequest,
-  type RunRequest,
-  RunSummary,
-  shrink,
-  type SimulationResult,
-} from '../index.ts'
+import { reportRun } from '../report.ts'
+import { runRequest, type RunRequest } from '../run-request.ts'
+import { RunSummary } from '../run-summary.ts'
+import { shrink } from '../shrinking.ts'
+import type { SimulationResult } from '../simulation.ts'
 import { createPool, type RunPool } from './worker-pool.ts'
 
 export interface SeedRuns {

@@ -1,6 +1,7 @@
 /** A pool of child processes, each of which runs one seed at a time. */
 import { type ChildProcess, fork } from 'node:child_process'
-import { argumentsOf, runRequest, type RunRequest, type SimulationResult } from '../index.ts'
+import { argumentsOf, runRequest, type RunRequest } from '../run-request.ts'
+import type { SimulationResult } from '../simulation.ts'
 
 const workerFiles = ['./seed-worker.ts', './seed-worker.js'] as const
 

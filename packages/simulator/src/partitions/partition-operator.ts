@@ -2,8 +2,8 @@
  * Acts during the load bursts of a partitioned run: moves subtrees, delays replicas, changes leaders and the membership, reconnects clients
  * and ends sessions.
  */
-import type { GroupId } from '@quorate/partition'
-import { ErrorCode } from '@quorate/protocol'
+import type { GroupId } from '@quorate/partition/model/records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { superCredentials } from '../client/super-user.ts'
 import type { Endpoint } from '../network/endpoint.ts'
 import type { Prng } from '../prng.ts'

@@ -4,9 +4,11 @@
  *
  * 1. A machine loses its disk, and returns, only when the operator of every group that it stores allows it.
  */
-import { parseMembership } from '@quorate/consensus'
-import { closeSession, type GroupId, type StepObserver } from '@quorate/partition'
-import type { SessionId } from '@quorate/protocol'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import { closeSession } from '@quorate/partition/control/close-session'
+import type { StepObserver } from '@quorate/partition/control/steps'
+import type { GroupId } from '@quorate/partition/model/records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ClientSettings } from '../client/client-process.ts'
 import { PeerMessageTap } from '../network/peer-message-tap.ts'
 import type { Runner } from '../runner.ts'

@@ -4,8 +4,14 @@
  * Consecutive seeds go through all combinations of step and party. In the first pass the crash precedes the step's command. In later
  * passes it comes up to a few milliseconds later, while the command is in flight. The run fails if the step is not reached.
  */
-import { type CloseStep, closeSteps, type MoveStep, moveSteps } from '@quorate/partition'
-import { CreateMode, formatSessionId } from '@quorate/protocol'
+import {
+  type CloseStep,
+  closeSteps,
+  type MoveStep,
+  moveSteps,
+} from '@quorate/partition/control/steps'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import type { Prng } from '../prng.ts'
 import type { SimulationOptions, SimulationResult } from '../simulation.ts'
 import { PartitionBed } from './bed/partition-bed.ts'

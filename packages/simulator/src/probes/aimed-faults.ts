@@ -1,5 +1,5 @@
 /** Single-step faults that hit a given host, its peer or their link. Steering combines them at random. */
-import { DiskError } from '@quorate/log'
+import { DiskError } from '@quorate/log/disk/memory-file'
 import { SimulatedClient } from '../client/simulated-client.ts'
 import { superCredentials } from '../client/super-user.ts'
 import { stateDirectory } from '../disk/file-damage.ts'

@@ -1,5 +1,5 @@
 /** Lends the process's only probe listener to one run at a time. */
-import { type ProbeListener, setProbeListener } from '@quorate/protocol/internal'
+import { type ProbeListener, setProbeListener } from '@quorate/protocol/platform/code-probes'
 
 let queue: Promise<unknown> = Promise.resolve()
 

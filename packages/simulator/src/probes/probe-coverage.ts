@@ -1,5 +1,5 @@
 /** Which code probes a set of runs should have reached, and did not. */
-import type { ConsensusName } from '@quorate/consensus'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { probeNames } from './probe-names.ts'
 
 /** The probes of all other areas apply to every engine. */

@@ -1,4 +1,4 @@
-import type { ClientLink } from '@quorate/replica'
+import type { ClientLink } from '@quorate/replica/driver-port'
 import type { Endpoint } from '../network/endpoint.ts'
 import { addressOf } from '../workload/guarded.ts'
 import { EndpointLink } from './endpoint-link.ts'

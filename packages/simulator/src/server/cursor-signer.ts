@@ -1,6 +1,10 @@
 /** The signer that all simulated servers share. Checksums stand in for an HMAC, because no simulated client computes signatures. */
-import { bytesEqual, crc32, writeInt32 } from '@quorate/protocol'
-import { cursorSignatureLength, type CursorSigner } from '@quorate/replica/internal'
+import { bytesEqual, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { crc32 } from '@quorate/protocol/platform/checksums'
+import {
+  cursorSignatureLength,
+  type CursorSigner,
+} from '@quorate/replica/change-streams/serving/cursor-signer'
 
 function sign(bytes: Uint8Array): Uint8Array {
   const signature = new Uint8Array(cursorSignatureLength)

@@ -1,4 +1,4 @@
-import type { PeerLink } from '@quorate/consensus'
+import type { PeerLink } from '@quorate/consensus/engine/peer-link'
 import type { Endpoint } from '../network/endpoint.ts'
 
 /** Adapts a simulated endpoint to the link interface for peers. A subclass does the same for clients. */

@@ -1,15 +1,16 @@
 /** How the members of simulated ensembles are configured. */
-import { engineDefaults, type PeerLink, zabDefaults } from '@quorate/consensus'
-import { purePlatform } from '@quorate/protocol'
+import { engineDefaults } from '@quorate/consensus/engine/engine-options'
+import type { PeerLink } from '@quorate/consensus/engine/peer-link'
+import { zabDefaults } from '@quorate/consensus/zab/zab-ports'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import {
   type EnsembleMemberOptions,
   type MemberDriver,
-  type PeerDriver,
-  replicaDefaults,
-  ServerReplica,
-  type ServerReplicaParts,
-} from '@quorate/replica'
-import { peerDriverOf } from '@quorate/replica/internal'
+  peerDriverOf,
+} from '@quorate/replica/compat/ensemble-member'
+import type { PeerDriver } from '@quorate/replica/composition/server-driver'
+import { ServerReplica, type ServerReplicaParts } from '@quorate/replica/composition/server-replica'
+import { replicaDefaults } from '@quorate/replica/replica-options'
 import { superDigest } from '../client/super-user.ts'
 import { cursorSigner } from './cursor-signer.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'

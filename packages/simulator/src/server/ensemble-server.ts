@@ -1,10 +1,15 @@
 /** A machine whose process is a member of an ensemble. */
-import type { ProofGate } from '@quorate/cluster/internal'
-import type { ConsensusName, Membership, Role } from '@quorate/consensus'
-import { utf8Decode, type Zxid } from '@quorate/protocol'
-import { type DurableMark, isNewServer, readDurableMark } from '@quorate/log/internal'
-import { type EnsembleMemberOptions, type MemberDriver, ServerReplica } from '@quorate/replica'
-import type { Tree } from '@quorate/tree'
+import type { ProofGate } from '@quorate/cluster/peer-proof/proof-gate'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Role } from '@quorate/consensus/engine/terms'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isNewServer } from '@quorate/log/damage/discard-marker'
+import { type DurableMark, readDurableMark } from '@quorate/log/damage/durable-mark'
+import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica/compat/ensemble-member'
+import { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { Tree } from '@quorate/tree/tree'
 import {
   damageFiles,
   type DamageKind,

@@ -1,5 +1,5 @@
 /** The configuration shared by all servers of an ensemble. It is drawn from the seed, so every option is exercised in some runs. */
-import type { ConsensusName } from '@quorate/consensus'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import type { Prng } from '../prng.ts'
 import type { StreamSettings } from './stream-settings.ts'
 

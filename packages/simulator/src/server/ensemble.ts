@@ -6,8 +6,9 @@
  *
  * Servers that are not members, yet or any longer, keep running and may be added at any time.
  */
-import type { ConsensusName, Membership } from '@quorate/consensus'
-import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica/compat/ensemble-member'
 import type { Operation } from '../client/operation.ts'
 import type { Network } from '../network/network.ts'
 import { groupLines, type ReconfigurationSettings } from '../workload/reconfigurations.ts'

@@ -1,5 +1,5 @@
 /** The servers of a run: a standalone server or an ensemble. Autopilot and partitioning extend it. */
-import type { HistoryCut } from '@quorate/replica/internal'
+import type { HistoryCut } from '@quorate/replica/access/access-rules'
 import type { CheckerSet } from '../checkers/checker-set.ts'
 import type { ClientProcess } from '../client/client-process.ts'
 import type { StreamPlan } from '../client/stream-client.ts'

@@ -1,6 +1,11 @@
 /** Reports the hard state of a Raft or Paxos server to the checkers whenever a new record has become durable. */
-import { EngineError, type HardState, hardStateFileName, parseHardState } from '@quorate/consensus'
-import { utf8Decode } from '@quorate/protocol'
+import { EngineError } from '@quorate/consensus/engine/engine-error'
+import {
+  type HardState,
+  hardStateFileName,
+  parseHardState,
+} from '@quorate/consensus/engine/hard-state'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { World } from '../world.ts'
 import { stateDirectory } from '../disk/file-damage.ts'

@@ -1,5 +1,7 @@
 /** A cache of decoded transactions. All servers of an ensemble report the same ones, so each is decoded only once. */
-import { decode, type Txn, txn as txnCodec, type Zxid } from '@quorate/protocol'
+import { decode } from '@quorate/protocol/jute/codec'
+import { type Txn, txn as txnCodec } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export interface KnownTxn {
   readonly bytes: Uint8Array

@@ -1,5 +1,10 @@
 /** Connections between servers, as the member of an ensemble sees them. */
-import type { Appointment, DialListener, Dialling, PeerLinkListener } from '@quorate/consensus'
+import type {
+  Appointment,
+  Dialling,
+  DialListener,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
 import type { Host } from '../host.ts'
 import type { Endpoint, Port } from '../network/endpoint.ts'
 import { lend } from '../network/lend.ts'

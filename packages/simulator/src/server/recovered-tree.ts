@@ -1,8 +1,9 @@
 /** Recovers the tree for a `StandaloneDriver`, which must be given one. Other replicas load their own. */
-import { StepQueue } from '@quorate/log'
-import { purePlatform } from '@quorate/protocol'
-import { DiskHistory, type DiskStorage } from '@quorate/replica'
-import type { Tree } from '@quorate/tree'
+import { StepQueue } from '@quorate/log/disk/steps'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { DiskStorage } from '@quorate/replica/composition/disk-storage'
+import { DiskHistory } from '@quorate/replica/persistence/disk-history'
+import type { Tree } from '@quorate/tree/tree'
 import type { SimulatedDriver } from './simulated-driver.ts'
 
 /** @param driver is notified of replayed transactions, repairs and failures */

@@ -1,5 +1,5 @@
 /** Shows the checkers where the history of one process begins, and counts its reads from disk. */
-import type { ChangeJournal } from '@quorate/replica/internal'
+import type { ChangeJournal } from '@quorate/replica/change-journal/change-journal'
 import type { Host } from '../host.ts'
 import type { World } from '../world.ts'
 import { isRetentionBounded, type StreamSettings } from './stream-settings.ts'

@@ -2,10 +2,11 @@
  * What a server draws each time it starts: the product's internal thresholds, and the settings on which an ensemble need not agree. Most
  * thresholds are far below those of production, which no simulated load would reach.
  */
-import type { EngineOptions } from '@quorate/consensus'
-import { LogPlaces } from '@quorate/log'
-import type { EnsembleMemberOptions, ReplicaOptions } from '@quorate/replica'
-import { thresholdDefaults, type Thresholds } from '@quorate/replica/internal'
+import type { EngineOptions } from '@quorate/consensus/engine/engine-options'
+import { LogPlaces } from '@quorate/log/txn-log/log-places'
+import type { EnsembleMemberOptions } from '@quorate/replica/compat/ensemble-member'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
+import { thresholdDefaults, type Thresholds } from '@quorate/replica/front/thresholds'
 import type { RetentionSettings } from '../directory/file-view.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'

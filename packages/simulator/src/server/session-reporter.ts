@@ -1,5 +1,5 @@
 /** Shows the checkers what a replica reports about its sessions' connections, and counts how their holds end. */
-import type { ReplicaOptions } from '@quorate/replica'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
 import type { World } from '../world.ts'
 
 export function sessionReporter(

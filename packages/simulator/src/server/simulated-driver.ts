@@ -5,17 +5,15 @@
  * 1. A timer runs after the input that has arrived, so that a pause of the process is not mistaken for a failure of others.
  * 2. No event of an earlier process reaches the replica: the host drops them.
  */
-import type { Appointment } from '@quorate/consensus'
-import { versionDirectory } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import {
-  type HistoryObserver,
-  type ReplicaReport,
-  type ServerDriver,
-  ServerReplica,
-} from '@quorate/replica'
-import type { ChangeJournal } from '@quorate/replica/internal'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { HistoryObserver, ServerDriver } from '@quorate/replica/composition/server-driver'
+import { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { ReplicaReport } from '@quorate/replica/driver-port'
+import type { ChangeJournal } from '@quorate/replica/change-journal/change-journal'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import { SimulatedDirectory } from '../directory/simulated-directory.ts'
 import { dataDirectory, type SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'

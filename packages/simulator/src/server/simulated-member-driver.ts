@@ -1,15 +1,17 @@
 /** The simulated driver of a member of an ensemble: it adds the peer ports. */
-import type { ProofGate } from '@quorate/cluster/internal'
-import type { DialListener, Dialling, PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { rootHealthOf, toleranceOf } from '@quorate/consensus/internal'
-import type { StepQueue } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import {
-  type MemberDriver,
-  type MemberState,
-  ServerReplica,
-  type SessionsView,
-} from '@quorate/replica'
+import type { ProofGate } from '@quorate/cluster/peer-proof/proof-gate'
+import type {
+  Dialling,
+  DialListener,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
+import { rootHealthOf, toleranceOf } from '@quorate/consensus/quorum/health'
+import type { StepQueue } from '@quorate/log/disk/steps'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { MemberDriver } from '@quorate/replica/compat/ensemble-member'
+import { type MemberState, ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { SessionsView } from '@quorate/replica/monitoring/inspection'
 import { dataDirectory, type SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Endpoint, Port } from '../network/endpoint.ts'
 import { EndpointLink } from './endpoint-link.ts'

@@ -2,9 +2,10 @@
  * A server's dynamic configuration file and its `.next` file, on the simulated disk. A write takes time, and is lost if the server crashes
  * before it completes.
  */
-import type { Membership, MembershipStore } from '@quorate/consensus'
-import { rethrow, StepQueue } from '@quorate/log'
-import { utf8Decode, utf8Encode } from '@quorate/protocol'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { rethrow, StepQueue } from '@quorate/log/disk/steps'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 
 export type MembershipParser = (text: string) => Membership

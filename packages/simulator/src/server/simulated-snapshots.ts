@@ -1,7 +1,7 @@
 /** Writes a simulated server's snapshots in slices, so that other events and faults come in between. */
-import { SnapshotWriter } from '@quorate/log'
-import { purePlatform } from '@quorate/protocol'
-import type { SnapshotImage } from '@quorate/tree'
+import { SnapshotWriter } from '@quorate/log/snapshot/snapshot-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'

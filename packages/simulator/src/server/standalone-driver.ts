@@ -2,16 +2,17 @@
  * A driver for the deprecated `Replica`, which lets a subclass intercept the log and the events of a standalone server. A simulation
  * uses it only if `createDriver` is replaced.
  */
-import { TxnLog } from '@quorate/log'
-import { decode, type Txn, txn as txnCodec, type Zxid } from '@quorate/protocol'
-import {
-  type ClientConnection,
-  Replica,
-  type ReplicaDriver,
-  type ReplicaOptions,
-  type ReplicaReport,
-} from '@quorate/replica'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
+import { decode } from '@quorate/protocol/jute/codec'
+import { type Txn, txn as txnCodec } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { ReplicaDriver } from '@quorate/replica/compat/driver-history'
+import { Replica } from '@quorate/replica/compat/replica'
+import type { ClientConnection } from '@quorate/replica/connection/client-connection'
+import type { ReplicaReport } from '@quorate/replica/driver-port'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
+import type { Tree } from '@quorate/tree/tree'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import type { Endpoint } from '../network/endpoint.ts'

@@ -1,15 +1,12 @@
 /** A machine whose process is a standalone server. */
-import { versionDirectory } from '@quorate/log'
-import { purePlatform } from '@quorate/protocol'
-import {
-  type DiskStorage,
-  type ReplicaOptions,
-  replicaDefaults,
-  ServerReplica,
-} from '@quorate/replica'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import type { DiskStorage } from '@quorate/replica/composition/disk-storage'
+import { ServerReplica } from '@quorate/replica/composition/server-replica'
+import { replicaDefaults, type ReplicaOptions } from '@quorate/replica/replica-options'
 import { superDigest } from '../client/super-user.ts'
 import { cursorSigner } from './cursor-signer.ts'
-import type { Tree } from '@quorate/tree'
+import type { Tree } from '@quorate/tree/tree'
 import { dataDirectory } from '../disk/simulated-disk.ts'
 import type { Network } from '../network/network.ts'
 import type { World } from '../world.ts'

@@ -1,5 +1,6 @@
 /** How servers retain changes and serve them. Sizes are far below the defaults, so that short runs have many chunks and pages. */
-import type { DiskStorage, ReplicaOptions } from '@quorate/replica'
+import type { DiskStorage } from '@quorate/replica/composition/disk-storage'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
 import type { World } from '../world.ts'
 
 export interface StreamSettings {

@@ -1,8 +1,10 @@
 /** The simulated driver of a replica with peers. It reports role changes, state loads and synchronisations to the checkers. */
-import { type Role, serverOfLearner } from '@quorate/consensus'
-import type { SessionId, Zxid } from '@quorate/protocol'
-import type { ReplicaReport, TermObserver } from '@quorate/replica'
-import type { Tree } from '@quorate/tree'
+import type { Role } from '@quorate/consensus/engine/terms'
+import { serverOfLearner } from '@quorate/consensus/parts/peers/diskless-id'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import type { TermObserver } from '@quorate/replica/composition/server-driver'
+import type { ReplicaReport } from '@quorate/replica/driver-port'
+import type { Tree } from '@quorate/tree/tree'
 import type { TreeView } from '../history/tree-view.ts'
 import {
   type LoadCause,

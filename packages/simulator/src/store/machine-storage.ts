@@ -1,7 +1,7 @@
 /** The storage mode of one machine: its store, and the settings that its operator chooses at each start. */
-import { isStoredDirectory } from '@quorate/log'
-import type { DiskStorage } from '@quorate/replica'
-import type { Tree } from '@quorate/tree'
+import { isStoredDirectory } from '@quorate/log/recovery/checkpoint-marker'
+import type { DiskStorage } from '@quorate/replica/composition/disk-storage'
+import type { Tree } from '@quorate/tree/tree'
 import { dataDirectory, type SimulatedDisk } from '../disk/simulated-disk.ts'
 import { type TreeView, viewTree } from '../history/tree-view.ts'
 import type { Host } from '../host.ts'

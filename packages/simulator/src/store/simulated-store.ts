@@ -2,17 +2,16 @@
  * A server's key-value store in virtual time. It completes operations after delays that are independent of the log's, fails with the disk,
  * loses unflushed batches in a crash, and reports each new state to the checkers.
  */
-import type { Zxid } from '@quorate/protocol'
-import {
-  type ImportedFiles,
-  type KeyValueStore,
-  type KeyValueView,
-  MemoryStoreDirectory,
-  readTreeRecord,
-  type StoreDirectory,
-  type StoreDone,
-  type StoreOperation,
-} from '@quorate/tree'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { readTreeRecord } from '@quorate/tree/stored/format/tree-record'
+import type {
+  KeyValueStore,
+  KeyValueView,
+  StoreDone,
+} from '@quorate/tree/stored/ports/key-value-store'
+import type { StoreOperation } from '@quorate/tree/stored/ports/memory-store'
+import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
+import type { ImportedFiles, StoreDirectory } from '@quorate/tree/stored/ports/store-directory'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { StoreChanged } from '../history/store-observation.ts'
 import type { Host } from '../host.ts'

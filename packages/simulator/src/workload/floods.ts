@@ -1,6 +1,6 @@
 /** Clients that send bursts of large requests, and an administrator who keeps changing the limits. */
-import { ErrorCode } from '@quorate/protocol'
-import { formatLimits, type Limit, limitsPath } from '@quorate/replica/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { formatLimits, type Limit, limitsPath } from '@quorate/replica/admission/limits'
 import type { ClientSettings } from '../client/client-process.ts'
 import type { Operation } from '../client/operation.ts'
 import { superCredentials } from '../client/super-user.ts'

@@ -1,6 +1,6 @@
 /** Nodes whose ACLs change. The readers of streams have another address than all other clients, and only they lose access. */
 import { type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { type Acl, openAcl, Perms } from '@quorate/protocol'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import type { Prng } from '../prng.ts'
 
 export const guardedRoot = '/guarded'

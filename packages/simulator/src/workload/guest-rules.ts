@@ -1,18 +1,21 @@
 /** An administrator who also edits the access of the guest of `past.ts` in small steps, and forgets values, as the commands do. */
-import { ErrorCode, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   accessPath,
   type AccessRules,
-  addForgotten,
-  type ForgottenPath,
-  forgottenPath,
   formatAccess,
-  parseForgotten,
   type Grant,
   type HistoryCut,
   noRules,
-  withStarts,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/access/access-rules'
+import {
+  addForgotten,
+  forgottenPath,
+  type ForgottenPath,
+  parseForgotten,
+} from '@quorate/replica/access/forgotten-paths'
+import { withStarts } from '@quorate/replica/access/grant-starts'
 import type { Checker } from '../checkers/checker.ts'
 import type { Operation } from '../client/operation.ts'
 import type { Observation } from '../history/observation.ts'

@@ -2,7 +2,8 @@
  * ClickHouse Keeper's writes, alone and in multis, among ordinary writes and watches. All clients work on one subtree of at most seven
  * nodes, so their requests race, and a small random limit is often just enough or just too low.
  */
-import { CreateMode, type Stat } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import type { Stat } from '@quorate/protocol/client/stat'
 import type { Answer, Operation, SingleWrite, WriteOperation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import type { Workload } from './workload.ts'

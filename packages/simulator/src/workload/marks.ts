@@ -1,5 +1,6 @@
 /** Creates *marks*: nodes that are never changed or deleted, so that a restored tree shows exactly which of these writes it has. */
-import { CreateMode, ErrorCode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import type { Workload } from './workload.ts'

@@ -1,5 +1,5 @@
 /** A group of ephemeral members, plain and sequential, that read and watch each other. */
-import { CreateMode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import type { Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import { RootNode } from './root-node.ts'

@@ -1,5 +1,5 @@
 /** Pairs of nodes that are written together in a multi, so every read must find them equal. */
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Answer, Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import { RootNode } from './root-node.ts'

@@ -1,6 +1,6 @@
 /** A subtree whose past two processes read: its owner, who may read everything, and a guest, whose ACLs and grants change. */
 import type { ZooKeeper } from '@quorate/client/core'
-import { type Acl, openAcl, Perms } from '@quorate/protocol'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import type { Prng } from '../prng.ts'
 import { addresses } from './guarded.ts'
 

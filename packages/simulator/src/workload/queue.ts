@@ -1,5 +1,6 @@
 /** A queue of sequential nodes: clients append, list, and take the head away. */
-import { CreateMode, ErrorCode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Answer, Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import { RootNode } from './root-node.ts'

@@ -1,5 +1,5 @@
 /** Creates and writes nodes below a hard quota, up to and slightly beyond its count and byte limits. */
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import type { Workload } from './workload.ts'

@@ -6,7 +6,8 @@
  * 1. A request leaves at least one voter, and tends towards the usual number.
  * 2. Raft and Paxos change one voter at a time and have no groups. A few requests ask for more, which the leader must refuse.
  */
-import { ErrorCode, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Answer, Operation } from '../client/operation.ts'
 import { superCredentials } from '../client/super-user.ts'
 import type { Prng } from '../prng.ts'

@@ -2,7 +2,7 @@
  * Registers are nodes whose data is read and written, unconditionally or by compare-and-set. A register is replaced after a number of
  * operations, so that the search for a linearization of its history stays small.
  */
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Answer, Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import { RootNode } from './root-node.ts'

@@ -1,4 +1,4 @@
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Operation } from '../client/operation.ts'
 
 /** The root node of a workload, which a client must create first. */

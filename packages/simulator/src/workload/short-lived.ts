@@ -1,5 +1,5 @@
 /** Containers and TTL nodes, which the servers delete once they are empty and, for TTL nodes, expired. */
-import { CreateMode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import type { Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import { RootNode } from './root-node.ts'

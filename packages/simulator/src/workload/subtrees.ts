@@ -1,5 +1,6 @@
 /** Grows a small subtree, counts its nodes and deletes it in steps. Clients add and remove watches on it. */
-import { CreateMode, WatcherType } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { WatcherType } from '@quorate/protocol/client/watch-event'
 import type { Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import type { Workload } from './workload.ts'

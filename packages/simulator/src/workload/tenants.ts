@@ -1,5 +1,7 @@
 /** Clients that ignore the bounds of their grants, and an administrator who keeps changing the access rules. */
-import { CreateMode, digestId, ErrorCode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
   type AccessMode,
   accessPath,
@@ -8,7 +10,7 @@ import {
   type Grant,
   type Password,
   type User,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/access/access-rules'
 import type { ClientSettings } from '../client/client-process.ts'
 import type { Operation, SingleWrite, WriteOperation } from '../client/operation.ts'
 import { superCredentials } from '../client/super-user.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { KeptBackups } from '../../src/checkers/backups/kept-backups.ts'
 import { RestoredStates } from '../../src/checkers/backups/restored-states.ts'
 import { RestoredTokens } from '../../src/checkers/backups/restored-tokens.ts'

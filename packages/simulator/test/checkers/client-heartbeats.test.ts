@@ -1,7 +1,7 @@
 /** The checker `client-promises` counts a server's heartbeat as the end of a silence, as the client library does. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { ClientPromises } from '../../src/checkers/client-promises.ts'
 import type { Observation } from '../../src/history/observation.ts'
 import { usPerMs } from '../../src/world.ts'

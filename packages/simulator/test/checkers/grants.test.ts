@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, EventType, utf8Encode } from '@quorate/protocol'
-import { accessPath, formatAccess, noRules } from '@quorate/replica/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { accessPath, formatAccess, noRules } from '@quorate/replica/access/access-rules'
 import { Grants } from '../../src/checkers/access/grants.ts'
 import type { Observation } from '../../src/history/observation.ts'
 import {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, type TxnBody } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { EphemeralOwners } from '../../src/checkers/sessions/ephemeral-owners.ts'
 import { Liveness } from '../../src/checkers/consensus/liveness.ts'
 import { ServerFailures } from '../../src/checkers/consensus/server-failures.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, OpCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { SubtreeResults } from '../../src/checkers/subtree-results.ts'
 import type { Answer, Operation } from '../../src/client/operation.ts'
 import type { Observation } from '../../src/history/observation.ts'

@@ -1,16 +1,11 @@
 /** Short histories for the tests of checkers: one client, one session, one connection, unless a test says otherwise. */
-import {
-  decode,
-  encode,
-  ErrorCode,
-  OpCode,
-  openAcl,
-  type SessionId,
-  type Stat,
-  type Txn,
-  txn as txnCodec,
-  type TxnBody,
-} from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { type Txn, txn as txnCodec, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { type Checker, isRead } from '../../src/checkers/checker.ts'
 import { TotalOrder } from '../../src/checkers/consensus/total-order.ts'
 import type { Answer, Operation } from '../../src/client/operation.ts'

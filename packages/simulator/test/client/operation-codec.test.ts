@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   authPacket,
-  CreateMode,
   createTtlRequest,
-  JuteReader,
-  OpCode,
   pathWatchRequest,
   reconfigRequest,
-  requestHeader,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/client-records'
+import { requestHeader } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { Operation } from '../../src/client/operation.ts'
 import { encodeOperation, textOf } from '../../src/client/operation-codec.ts'
 

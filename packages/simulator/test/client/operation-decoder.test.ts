@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  create2Response,
-  CreateMode,
-  encode,
-  ErrorCode,
-  OpCode,
-  pathRecord,
-  WatcherType,
-} from '@quorate/protocol'
+import { create2Response, pathRecord } from '@quorate/protocol/client/client-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { WatcherType } from '@quorate/protocol/client/watch-event'
+import { encode } from '@quorate/protocol/jute/codec'
 import type { Operation } from '../../src/client/operation.ts'
 import { encodeOperation } from '../../src/client/operation-codec.ts'
 import { decodeReply, decodeRequest } from '../../src/client/operation-decoder.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { reportRun, simulateAsync } from '@quorate/simulator'
+import { reportRun } from '../../src/report.ts'
+import { simulateAsync } from '../../src/simulation.ts'
 
 const replacementCountMin = 20
 

@@ -1,7 +1,9 @@
 /** The recipes on real clients, under the default mix of faults. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { reportRun, simulateAsync, standardCheckers } from '@quorate/simulator'
+import { standardCheckers } from '../../src/checkers/standard-checkers.ts'
+import { reportRun } from '../../src/report.ts'
+import { simulateAsync } from '../../src/simulation.ts'
 import type { Checker } from '../../src/checkers/checker.ts'
 import type { Observation } from '../../src/history/observation.ts'
 

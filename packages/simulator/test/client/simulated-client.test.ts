@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  type ConnectRequest,
   connectRequest,
+  type ConnectRequest,
   connectResponse,
-  decode,
-  encode,
-  type SessionId,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { FrameReader } from '../../src/client/frame-reader.ts'
 import { framed } from '../../src/client/operation-codec.ts'
 import { SimulatedClient } from '../../src/client/simulated-client.ts'

@@ -3,8 +3,8 @@
  * it.
  */
 import { stripTypeScriptTypes } from 'node:module'
-import type { ConsensusName } from '@quorate/consensus'
-import type { StorageChoice } from '@quorate/simulator'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { StorageChoice } from '../../src/store/storage-choice.ts'
 import type { Race } from '../partitions/races.ts'
 import type { HoldScenario } from '../scenarios/hold-scenarios.ts'
 import type { LeaseScenario } from '../scenarios/lease-scenarios.ts'

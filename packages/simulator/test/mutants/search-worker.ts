@@ -1,6 +1,6 @@
 /** A child process that runs the simulations of a seed search, one after another. */
 import { flushCompileCache } from 'node:module'
-import { runRequest } from '@quorate/simulator'
+import { runRequest } from '../../src/run-request.ts'
 import { isHoldScenario, playHoldScenario } from '../scenarios/hold-scenarios.ts'
 import { isLeaseScenario, playLeaseScenario } from '../scenarios/lease-scenarios.ts'
 import { playLogScenario } from '../scenarios/log-scenarios.ts'

@@ -6,7 +6,8 @@
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { performance } from 'node:perf_hooks'
-import type { RunRequest, SimulationResult } from '@quorate/simulator'
+import type { RunRequest } from '../../src/run-request.ts'
+import type { SimulationResult } from '../../src/simulation.ts'
 import { compileCache, lowCpuFlags } from '../../../../scripts/test-runner.ts'
 import type { Mutant } from './mutant.ts'
 import { mutantVariable } from './mutant-variable.ts'

@@ -1,9 +1,9 @@
 /** The balancer on the partitioned test bed. All checkers run too. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
-import type { Decision } from '@quorate/partition'
-import { ErrorCode } from '@quorate/protocol'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import type { Decision } from '@quorate/partition/model/records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { superCredentials } from '../../src/client/super-user.ts'
 import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import type { ScriptedClient } from '../../src/partitions/bed/scripted-client.ts'

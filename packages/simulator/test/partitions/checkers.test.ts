@@ -1,7 +1,7 @@
 /** Each case is a history that is correct until its last step. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EventType } from '@quorate/protocol'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import { session, WrittenHistory } from './written-history.ts'
 
 type Steps = (history: WrittenHistory) => void

@@ -1,7 +1,8 @@
 /** Which disconnects the checker `group-isolation` accepts after an election. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { GroupIsolation } from '../../src/partitions/checkers/clients/group-isolation.ts'
 import { CombinedHistory } from '../../src/partitions/model/combined-history.ts'
 import { usPerMs } from '../../src/world.ts'

@@ -1,9 +1,9 @@
 /** What a partitioned ensemble reports about its health is true. All checkers run too, including `failure-tolerance`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
-import { ensembleTolerance } from '@quorate/consensus/internal'
-import { ErrorCode } from '@quorate/protocol'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import { ensembleTolerance } from '@quorate/consensus/quorum/health'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { superCredentials } from '../../src/client/super-user.ts'
 import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import type { ScriptedClient } from '../../src/partitions/bed/scripted-client.ts'

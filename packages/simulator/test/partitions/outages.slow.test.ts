@@ -1,5 +1,5 @@
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { channelAfterOutage, returnUnderLoad } from './outages.ts'
 import { play } from './play.ts'
 

@@ -1,6 +1,6 @@
 /** Scripts in which a server loses its replica or its network, and gets it back. */
 import assert from 'node:assert/strict'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Operation } from '../../src/client/operation.ts'
 import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import type { PartitionServer } from '../../src/partitions/servers/partition-server.ts'

@@ -1,7 +1,8 @@
 /** Runs simulations in a child process. The test runner's async hooks would make each of their many promises several times slower. */
 import assert from 'node:assert/strict'
 import { after } from 'node:test'
-import { reportRun, type SimulationResult } from '@quorate/simulator'
+import { reportRun } from '../../src/report.ts'
+import type { SimulationResult } from '../../src/simulation.ts'
 import { type SearchRequest, SeedProcess } from '../mutants/seed-search.ts'
 
 /** Starts a child process for the calling test file. @returns a function that fails unless a run passes */

@@ -1,5 +1,5 @@
 /** The setting of every scripted race: two units in two groups, and a client whose server can be made to lag in any group. */
-import type { MoveStep } from '@quorate/partition'
+import type { MoveStep } from '@quorate/partition/control/steps'
 import type { Operation } from '../../src/client/operation.ts'
 import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import type { Reply, ScriptedClient } from '../../src/partitions/bed/scripted-client.ts'

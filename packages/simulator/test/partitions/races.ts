@@ -1,7 +1,7 @@
 /** Races that random runs reach only rarely. They assert nothing themselves: the checkers judge them. */
-import type { MoveStep } from '@quorate/partition'
-import { CreateMode } from '@quorate/protocol'
-import type { SimulationResult } from '@quorate/simulator'
+import type { MoveStep } from '@quorate/partition/control/steps'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import type { SimulationResult } from '../../src/simulation.ts'
 import type { Operation } from '../../src/client/operation.ts'
 import { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import { create } from '../../src/partitions/workload/areas.ts'

@@ -1,8 +1,10 @@
 /** Scripted schedules on the partitioned test bed. All checkers run too. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
-import { CreateMode, ErrorCode, EventType } from '@quorate/protocol'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import type { Operation } from '../../src/client/operation.ts'
 import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import type { ScriptedClient } from '../../src/partitions/bed/scripted-client.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { closeSteps, moveSteps } from '@quorate/partition'
+import { closeSteps, moveSteps } from '@quorate/partition/control/steps'
 import { stepCrashCount } from '../../src/partitions/step-crash-run.ts'
 import { useSeedProcess } from './passes.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EventType } from '@quorate/protocol'
-import { type AccessRules, noRules } from '@quorate/replica/internal'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import { type AccessRules, noRules } from '@quorate/replica/access/access-rules'
 import { TenantRights } from '../../src/partitions/checkers/clients/tenant-rights.ts'
 
 function granting(path: string): AccessRules {

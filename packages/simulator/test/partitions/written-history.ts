@@ -1,14 +1,11 @@
 /** Gives the checkers of a partitioned run a history that a test writes by hand. It has one client with one session. */
-import type { CopyState } from '@quorate/partition'
-import {
-  ErrorCode,
-  type EventType,
-  formatSessionId,
-  OpCode,
-  type SessionId,
-  type TxnBody,
-  utf8Encode,
-} from '@quorate/protocol'
+import type { CopyState } from '@quorate/partition/model/records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { EventType } from '@quorate/protocol/client/watch-event'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { Answer, Operation } from '../../src/client/operation.ts'
 import { parentOf } from '../../src/history/txn-steps.ts'
 import { PartitionCheckers } from '../../src/partitions/checkers/partition-checkers.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { reportRun, runRequest } from '@quorate/simulator'
+import { reportRun } from '../../src/report.ts'
+import { runRequest } from '../../src/run-request.ts'
 import { probeNames } from '../../src/probes/probe-names.ts'
 
 const seedCount = 200

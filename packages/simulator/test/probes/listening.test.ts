@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { Host } from '../../src/host.ts'
 import { Runner } from '../../src/runner.ts'
 

@@ -1,13 +1,12 @@
 /** A connection whose xids a scenario chooses. The checkers assume that xids never repeat, so it does not report to them. */
 import {
   connectRequest,
-  type ConnectResponse,
   connectResponse,
-  decode,
-  encode,
-  type SessionId,
-} from '@quorate/protocol'
-import type { FaultTargets } from '@quorate/simulator'
+  type ConnectResponse,
+} from '@quorate/protocol/client/connect-records'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { FaultTargets } from '../../src/faults/fault.ts'
 import { FrameReader } from '../../src/client/frame-reader.ts'
 import { encodeOperation, framed, readReplyHeader } from '../../src/client/operation-codec.ts'
 import type { Operation } from '../../src/client/operation.ts'

@@ -4,12 +4,10 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  consensusNames,
-  type FaultTargets,
-  reportRun,
-  type SimulationResult,
-} from '@quorate/simulator'
+import type { FaultTargets } from '../../src/faults/fault.ts'
+import { reportRun } from '../../src/report.ts'
+import type { SimulationResult } from '../../src/simulation.ts'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import type { Operation } from '../../src/client/operation.ts'
 import { SimulatedClient } from '../../src/client/simulated-client.ts'
 import { superCredentials } from '../../src/client/super-user.ts'

@@ -1,7 +1,8 @@
 /** Schedules in which a server must not simply resume a held connection. Random faults rarely produce them. */
 import assert from 'node:assert/strict'
-import { ErrorCode } from '@quorate/protocol'
-import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { FaultTargets } from '../../src/faults/fault.ts'
+import { createEnsembleMember } from '../../src/server/ensemble-member-factory.ts'
 import { calmDisk } from '../../src/disk/simulated-disk.ts'
 import { disconnect } from '../../src/faults/withhold.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'

@@ -1,7 +1,10 @@
 /** Schedules in which a session could expire while its client relies on it. */
 import type { ZooKeeper } from '@quorate/client/core'
-import { Capability, connectRequest, CreateMode, decode, encode } from '@quorate/protocol'
-import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
+import { Capability, connectRequest } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import type { FaultTargets } from '../../src/faults/fault.ts'
+import { createEnsembleMember } from '../../src/server/ensemble-member-factory.ts'
 import { ApplicationProcess } from '../../src/client/application-process.ts'
 import { calmDisk } from '../../src/disk/simulated-disk.ts'
 import { BusyHolder } from '../../src/drills/busy-holder.ts'

@@ -1,5 +1,6 @@
 /** Schedules that lose data if a server handles a diverged or unsynced log wrongly. Random faults rarely produce them. */
-import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
+import type { FaultTargets } from '../../src/faults/fault.ts'
+import { createEnsembleMember } from '../../src/server/ensemble-member-factory.ts'
 import { calmDisk } from '../../src/disk/simulated-disk.ts'
 import { disconnect } from '../../src/faults/withhold.ts'
 import { epochOf } from '../../src/history/txn-history.ts'

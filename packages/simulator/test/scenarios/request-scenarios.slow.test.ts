@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames, reportRun } from '@quorate/simulator'
+import { reportRun } from '../../src/report.ts'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { playRequestScenario, type RequestScenario, requestScenarios } from './request-scenarios.ts'
 
 for (const consensus of consensusNames)

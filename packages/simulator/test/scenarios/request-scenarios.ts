@@ -1,6 +1,6 @@
 /** Schedules in which a server could give a wrong answer to one client's request. Random faults rarely produce them. */
-import { sessionPassword } from '@quorate/protocol'
-import { createEnsembleMember } from '@quorate/simulator'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
+import { createEnsembleMember } from '../../src/server/ensemble-member-factory.ts'
 import { usPerMs } from '../../src/world.ts'
 import {
   elapsed,

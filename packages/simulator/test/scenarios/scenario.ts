@@ -1,11 +1,11 @@
 /** Plays a scripted sequence of faults in an ensemble of three voters, under load and under the standard checkers. */
+import type { FaultTargets } from '../../src/faults/fault.ts'
 import {
-  type FaultTargets,
   simulate,
   simulateAsync,
   type SimulationOptions,
   type SimulationResult,
-} from '@quorate/simulator'
+} from '../../src/simulation.ts'
 import { disconnect } from '../../src/faults/withhold.ts'
 import type { Host } from '../../src/host.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'

@@ -1,6 +1,7 @@
 /** A client whose requests a scenario chooses. */
-import { CreateMode, type SessionId } from '@quorate/protocol'
-import type { FaultTargets } from '@quorate/simulator'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { FaultTargets } from '../../src/faults/fault.ts'
 import { SimulatedClient } from '../../src/client/simulated-client.ts'
 import { Host } from '../../src/host.ts'
 import type { Endpoint } from '../../src/network/endpoint.ts'

@@ -1,7 +1,8 @@
 /** Engine, election and history in the simulated world, without a replica: what goes wrong here is theirs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { reportRun, simulate } from '@quorate/simulator'
+import { reportRun } from '../../src/report.ts'
+import { simulate } from '../../src/simulation.ts'
 import { CommitQuorum } from '../../src/checkers/consensus/commit-quorum.ts'
 import { LeaderEpochs } from '../../src/checkers/consensus/leader-epochs.ts'
 import { ServerFailures } from '../../src/checkers/consensus/server-failures.ts'

@@ -1,24 +1,27 @@
 /** A member without a replica: engine, election and history only. A leader submits something at every tick. */
-import {
-  type ConsensusHost,
-  createEngine,
-  type Engine,
-  type EngineOptions,
-  type EngineState,
-  type LeaderHost,
-  type LeaderTerm,
-  type LearnerHost,
-  type LearnerTerm,
-  type PeerLink,
-  type PeerLinkListener,
-  type Proposal,
-  zabDefaults,
-} from '@quorate/consensus'
-import { encode, OpCode, purePlatform, type SessionId, txn, type Zxid } from '@quorate/protocol'
-import { DiskHistory, DisklessHistory, type MemberDriver } from '@quorate/replica'
-import type { Tree } from '@quorate/tree'
+import { createEngine } from '@quorate/consensus/create-engine'
+import type { Engine, EngineState } from '@quorate/consensus/engine/engine'
+import type { EngineOptions } from '@quorate/consensus/engine/engine-options'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import type {
+  ConsensusHost,
+  LeaderHost,
+  LeaderTerm,
+  LearnerHost,
+  LearnerTerm,
+  Proposal,
+} from '@quorate/consensus/engine/terms'
+import { zabDefaults } from '@quorate/consensus/zab/zab-ports'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { type MemberDriver, peerDriverOf } from '@quorate/replica/compat/ensemble-member'
+import { DiskHistory } from '@quorate/replica/persistence/disk-history'
+import { DisklessHistory } from '@quorate/replica/persistence/diskless-history'
+import type { Tree } from '@quorate/tree/tree'
 import type { Member } from '../../src/server/simulated-member-driver.ts'
-import { peerDriverOf } from '@quorate/replica/internal'
 
 const submittedPerTick = 5
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { reportRun } from '../../src/index.ts'
+import { reportRun } from '../../src/report.ts'
 import { PlainDrillBed } from '../../src/drills/drill-bed.ts'
 
 const syncUs = 1_000_000

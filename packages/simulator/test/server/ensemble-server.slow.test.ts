@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform } from '@quorate/protocol'
-import { reportRun, simulateAsync } from '@quorate/simulator'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { reportRun } from '../../src/report.ts'
+import { simulateAsync } from '../../src/simulation.ts'
 import type { Fault } from '../../src/faults/fault.ts'
 
 test('an epoch that a flipped bit made is distrusted, and the server repairs itself', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { reportRun, simulate } from '@quorate/simulator'
+import { reportRun } from '../../src/report.ts'
+import { simulate } from '../../src/simulation.ts'
 import type { Fault } from '../../src/faults/fault.ts'
 
 const failureCount = 70

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Operation } from '../../src/client/operation.ts'
 import { electorateOf } from '../../src/history/electorate.ts'
 import { Prng } from '../../src/prng.ts'

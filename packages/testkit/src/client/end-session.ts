@@ -5,22 +5,18 @@
  */
 import type { SessionIdentity } from '@quorate/client'
 import type { Link, SaslMechanism, ServerAddress, Transport } from '@quorate/client/core'
+import { saslToken } from '@quorate/protocol/client/client-records'
 import {
-  bytesEqual,
-  concatBytes,
   connectRequest,
   connectResponse,
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  readInt32,
   replyHeader,
   requestHeader,
-  saslToken,
-  type SessionId,
-  sessionPassword,
-  writeInt32,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { bytesEqual, concatBytes, readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 
 /** A session to expire: a client, or the id and password of its session. */
 export type Expirable =

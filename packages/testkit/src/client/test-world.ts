@@ -5,8 +5,8 @@
  *    process, its clock keeps running.
  */
 import { nodeWorld } from '@quorate/client'
-import { realTimeWorld } from '@quorate/client/internal'
-import { wakeAfterConflict } from '@quorate/client/internal-core'
+import { realTimeWorld } from '@quorate/client/node/node-world'
+import { wakeAfterConflict } from '@quorate/client/calls/call-budget'
 import {
   type Alarm,
   type Clock,

@@ -8,8 +8,8 @@
  * 4. A leader starts with every fixed transaction.
  * 5. At most one server leads an epoch.
  */
-import type { Proposal } from '@quorate/consensus'
-import { epochOf, type Zxid } from '@quorate/protocol'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { textOf } from './text-transaction.ts'
 
 /** Thrown by a compliance case when the engine violates the consensus interface. */

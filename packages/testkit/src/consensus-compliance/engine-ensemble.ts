@@ -5,8 +5,8 @@
  * 1. Nothing happens except in {@link EngineEnsemble.step} and in the calls that the suite makes.
  * 2. The same plan and the same calls give the same run: all randomness comes from the plan.
  */
-import type { ConsensusHost, Proposal } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
+import type { ConsensusHost, Proposal } from '@quorate/consensus/engine/terms'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /**
  * The suite's side of one server. The adapter forwards the engine's host calls to it, and

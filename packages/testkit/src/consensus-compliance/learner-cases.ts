@@ -1,6 +1,6 @@
 /** Learners: they deliver what the leader does, and ask it for what only a leader can do. */
 import assert from 'node:assert/strict'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { type CaseDefinition, servingCase } from './compliance-case.ts'
 
 export const learnerCases: readonly CaseDefinition[] = [

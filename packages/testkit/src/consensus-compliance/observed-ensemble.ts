@@ -1,5 +1,5 @@
 /** An ensemble under observation: runs it until a condition holds, and ends the run at the first violation. */
-import { isNoOp } from '@quorate/consensus'
+import { isNoOp } from '@quorate/consensus/parts/log/txn-bytes'
 import { Agreement, ComplianceViolation } from './agreement.ts'
 import type { EngineEnsemble, EngineUnderTest } from './engine-ensemble.ts'
 import { ObservedServer } from './observed-server.ts'

@@ -9,14 +9,15 @@
 import type {
   ForwardedRequest,
   LeaderHost,
+  LeaderTerm,
   Learner,
   LearnerHost,
   LearnerTerm,
-  LeaderTerm,
   Proposal,
   Term,
-} from '@quorate/consensus'
-import { OpCode, type SessionId } from '@quorate/protocol'
+} from '@quorate/consensus/engine/terms'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { type Agreement, ComplianceViolation, show, transactionOf } from './agreement.ts'
 import type { EngineHost } from './engine-ensemble.ts'
 import { textTransaction } from './text-transaction.ts'

@@ -1,6 +1,6 @@
 /** Total order and primary order. */
 import assert from 'node:assert/strict'
-import { epochOf } from '@quorate/protocol'
+import { epochOf } from '@quorate/protocol/txn/zxid'
 import { type CaseDefinition, servingCase } from './compliance-case.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
 

@@ -1,6 +1,6 @@
 /** Terms: which server leads, what it starts with, and what ends with its term. */
 import assert from 'node:assert/strict'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { type CaseDefinition, servingCase } from './compliance-case.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
 import { textTransaction } from './text-transaction.ts'

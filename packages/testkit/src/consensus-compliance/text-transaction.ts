@@ -1,14 +1,10 @@
 /** Transactions that carry a text. They are complete records, because an engine may read a transaction's header. */
-import {
-  decode,
-  encode,
-  JuteError,
-  OpCode,
-  type SessionId,
-  txn,
-  type Zxid,
-} from '@quorate/protocol'
-import { unlessThrown } from '@quorate/protocol/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { unlessThrown } from '@quorate/protocol/platform/if-readable'
 
 export function textTransaction(zxid: Zxid, text: string): Uint8Array {
   const { delete: type } = OpCode

@@ -5,7 +5,8 @@
  *    process must finish without any visible effect.
  */
 import type { Alarm, Clock } from '@quorate/client/core'
-import { type Disk, DiskError, type DiskFile, type Done, type WriteOptions } from '@quorate/log'
+import type { Disk, DiskFile, Done, WriteOptions } from '@quorate/log/disk/disk'
+import { DiskError } from '@quorate/log/disk/memory-file'
 import { afterRealTurn } from '../real-turn.ts'
 
 /** A server's access to the disk, from its start until it stops or is killed. */

@@ -1,7 +1,8 @@
 /** Replaces RocksDB with a store in memory, which fails and crashes together with the server's disk. */
-import { DiskError } from '@quorate/log'
-import type { MachineStores } from '@quorate/server'
-import { MemoryStoreDirectory, type StoreOperation } from '@quorate/tree'
+import { DiskError } from '@quorate/log/disk/memory-file'
+import type { MachineStores } from '@quorate/server/storage/tree-stores'
+import type { StoreOperation } from '@quorate/tree/stored/ports/memory-store'
+import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
 import { afterRealTurn } from '../real-turn.ts'
 import type { DiskFaults, DiskMount } from './faulty-disk.ts'
 

@@ -4,15 +4,14 @@
  */
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import type { Clock } from '@quorate/client'
-import { realTimeWorld } from '@quorate/client/internal'
-import { type Disk, MemoryDisk } from '@quorate/log'
-import type {
-  ConfigurationDisk,
-  DirectoryTree,
-  Machine,
-  MachineStores,
-  Releasable,
-} from '@quorate/server'
+import { realTimeWorld } from '@quorate/client/node/node-world'
+import type { Disk } from '@quorate/log/disk/disk'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import type { Machine } from '@quorate/server/machine'
+import type { ConfigurationDisk } from '@quorate/server/membership-store/configuration-disk'
+import type { Releasable } from '@quorate/server/storage/data-lock'
+import type { DirectoryTree } from '@quorate/server/storage/group-directories'
+import type { MachineStores } from '@quorate/server/storage/tree-stores'
 import { DiskFaults, DiskMount, FaultyDisk } from './faulty-disk.ts'
 import { FaultyStores } from './faulty-stores.ts'
 

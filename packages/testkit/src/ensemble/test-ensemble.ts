@@ -5,7 +5,8 @@
  *    serves no clients. Methods that change the network resolve when all running members are settled.
  */
 import type { CodecChoice, ZooKeeper } from '@quorate/client/core'
-import type { ConsensusName, LogSink } from '@quorate/server'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { LogSink } from '@quorate/server/logging/server-log'
 import { endSession, type Expirable, loginOf } from '../client/end-session.ts'
 import {
   type AnyZooKeeper,

@@ -1,5 +1,7 @@
 /** One member of an ensemble under test. */
-import type { LogSink, Membership, RunningServer } from '@quorate/server'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { RunningServer } from '@quorate/server/lifecycle/running-server'
+import type { LogSink } from '@quorate/server/logging/server-log'
 import type { TestClients } from '../client/test-clients.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
 import type { PeerNetwork } from '../network/peer-network.ts'

@@ -1,7 +1,8 @@
 /** A server and its clients without sockets, on a virtual clock that the test advances. */
 import { nodeWorld } from '@quorate/client'
 import type { Transport, World } from '@quorate/client/core'
-import { type LogSink, startStandaloneServer } from '@quorate/server'
+import { startStandaloneServer } from '@quorate/server/lifecycle/start-server'
+import type { LogSink } from '@quorate/server/logging/server-log'
 import { TestClients } from '../client/test-clients.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
 import { type HostedServerParts, silence } from '../server/hosted-server.ts'

@@ -5,7 +5,7 @@
  * 2. The end that closes receives nothing more. The other end is notified once.
  */
 import type { Clock, LinkListener } from '@quorate/client/core'
-import type { ClientLink } from '@quorate/replica'
+import type { ClientLink } from '@quorate/replica/driver-port'
 
 /** The server's handler for the events of a pipe. */
 export interface PipeReceiver {

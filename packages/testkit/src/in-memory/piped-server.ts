@@ -5,22 +5,22 @@
  * 2. A log that cannot be written is final: nothing is acknowledged after it.
  */
 import type { Alarm, Clock, Link, LinkListener } from '@quorate/client/core'
-import type { Appointment } from '@quorate/consensus'
-import { type Disk, SnapshotWriter, versionDirectory, writeSnapshot } from '@quorate/log'
-import { type ReplicaReport, type ServerDriver, ServerReplica } from '@quorate/replica'
-import {
-  ExitCode,
-  type LogSink,
-  type Machine,
-  nativePlatform,
-  recoveryFailed,
-  replicaOptionsOf,
-  type RunningServer,
-  type ServerConfig,
-  ServerError,
-  storageOf,
-} from '@quorate/server'
-import type { SnapshotImage } from '@quorate/tree'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Disk } from '@quorate/log/disk/disk'
+import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
+import type { ServerDriver } from '@quorate/replica/composition/server-driver'
+import { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { ReplicaReport } from '@quorate/replica/driver-port'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { RunningServer } from '@quorate/server/lifecycle/running-server'
+import { ExitCode, ServerError } from '@quorate/server/lifecycle/server-error'
+import { replicaOptionsOf, storageOf } from '@quorate/server/lifecycle/server-options'
+import type { LogSink } from '@quorate/server/logging/server-log'
+import type { Machine } from '@quorate/server/machine'
+import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { recoveryFailed } from '@quorate/server/storage/recovered-tree'
+import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { afterRealTurn } from '../real-turn.ts'
 import { Pipe } from './pipe.ts'
 

@@ -6,7 +6,7 @@
  *    The clock does not wait for real sockets, files or timers.
  * 3. The pause after a write conflict also ends after its delay in real time, so that competing writers finish while the clock is stopped.
  */
-import { realTimeWorld } from '@quorate/client/internal'
+import { realTimeWorld } from '@quorate/client/node/node-world'
 import type { Alarm, Clock } from '@quorate/client/core'
 import { afterRealTurn } from '../real-turn.ts'
 

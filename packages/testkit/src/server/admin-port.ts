@@ -1,13 +1,11 @@
 /** The admin server of a test server. Like the client port, it closes with the server and keeps its number across restarts. */
-import type { RunningAdmin } from '@quorate/admin'
-import {
-  type EffectiveSetting,
-  type LogSink,
-  type Machine,
-  type RunningServer,
-  type ServerConfig,
-  startServer,
-} from '@quorate/server'
+import type { RunningAdmin } from '@quorate/admin/start-admin'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { EffectiveSetting } from '@quorate/config/settings/settings'
+import type { RunningServer } from '@quorate/server/lifecycle/running-server'
+import { startServer } from '@quorate/server/lifecycle/start-server'
+import type { LogSink } from '@quorate/server/logging/server-log'
+import type { Machine } from '@quorate/server/machine'
 import type { Settings } from './server-settings.ts'
 
 export interface AdminOption {
@@ -35,7 +33,7 @@ export class AdminPort {
   }): Promise<RunningServer> {
     const { config, settings, log } = options
     if (config.admin === undefined) return await startServer(options)
-    const { startAdmin } = await import('@quorate/admin')
+    const { startAdmin } = await import('@quorate/admin/start-admin')
     const admin = { ...config.admin, port: this.#running?.port ?? config.admin.port }
     this.#running = await startAdmin({ config: { ...config, admin }, settings, log })
     try {

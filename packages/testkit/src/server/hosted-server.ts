@@ -4,13 +4,10 @@
  * 1. It keeps its address and its disk from the first start until it is closed.
  * 2. At most one server runs on them.
  */
-import {
-  type LogLine,
-  type LogSink,
-  type RunningServer,
-  ServerError,
-  type ServerMode,
-} from '@quorate/server'
+import type { ServerMode } from '@quorate/server/four-letter-words/inspected-server'
+import type { RunningServer } from '@quorate/server/lifecycle/running-server'
+import { ServerError } from '@quorate/server/lifecycle/server-error'
+import type { LogLine, LogSink } from '@quorate/server/logging/server-log'
 import type { CodecChoice, ServerAddress, ZooKeeper } from '@quorate/client/core'
 import type { TestClientOptions, TestClients } from '../client/test-clients.ts'
 import type { MemoryMachine } from '../disk/memory-machine.ts'

@@ -1,15 +1,15 @@
 /** The configuration of servers under test: short timeouts, no limits that a test would reach, and loopback addresses. */
-import { rethrow } from '@quorate/log'
+import { rethrow } from '@quorate/log/disk/steps'
+import type { StorageMode } from '@quorate/config/keys/storage-keys'
+import { ConfigError } from '@quorate/config/problems/config-problem'
 import {
-  ConfigError,
   type ConfigSources,
-  type ConfigurationDisk,
-  type Membership,
-  parseMembership,
   resolveConfig,
   type ResolvedConfig,
-  type StorageMode,
-} from '@quorate/server'
+} from '@quorate/config/server-config'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
+import type { ConfigurationDisk } from '@quorate/server/membership-store/configuration-disk'
 
 /** `zoo.cfg` settings by key. They add to or override the test kit's defaults. */
 export type Settings = Readonly<Record<string, string | number>>

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { DevelopmentCa } from '@quorate/server'
+import { DevelopmentCa } from '@quorate/security/development-ca'
 import { loopback, type Settings } from './server-settings.ts'
 
 /** The security options of {@link startServer} and {@link startEnsemble}. */

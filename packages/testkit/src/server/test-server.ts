@@ -3,7 +3,7 @@
  *
  * 1. Closing it closes its clients first, and leaves no socket or timer in the process.
  */
-import type { LogSink } from '@quorate/server'
+import type { LogSink } from '@quorate/server/logging/server-log'
 import { endSession, type Expirable, loginOf } from '../client/end-session.ts'
 import { type AnyZooKeeper, type IsolateOptions, TestClients } from '../client/test-clients.ts'
 import { socketWorld } from '../client/test-world.ts'

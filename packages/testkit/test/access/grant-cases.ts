@@ -2,28 +2,42 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import { unless } from '@quorate/client/internal-core'
-import * as p from '@quorate/protocol'
+import { unless } from '@quorate/client/zookeeper-error'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
+import {
+  addWatchRequest,
+  authPacket,
+  getEphemeralsRequest,
+  pathRecord,
+  pathWatchRequest,
+  setWatches2Request,
+  setWatchesRequest,
+} from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { OpCode, OpName } from '@quorate/protocol/client/op-code'
+import { createdPathsProof, outcomesRequest } from '@quorate/protocol/client/outcome-records'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
   accessAcl,
   accessPath,
   type AccessRules,
-  forgottenPath,
   formatAccess,
-  formatLimits,
-  limitsPath,
-  operationOf,
-  ReadRequest,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/access/access-rules'
+import { forgottenPath } from '@quorate/replica/access/forgotten-paths'
+import { formatLimits, limitsPath } from '@quorate/replica/admission/limits'
+import { operationOf } from '@quorate/replica/front/operations'
+import { ReadRequest } from '@quorate/replica/requests/read-request'
 import { startEnsemble, startServer } from '@quorate/testkit'
-import { WriteRequest } from '@quorate/tree'
+import { WriteRequest } from '@quorate/tree/prepare/write-request'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { until } from '../../../../harness/wait.ts'
 import { grant, password, user } from '../../../replica/test/access/rules-fixture.ts'
 import { codecsByNeed, linearizable, multiOf, rawRecord, recordOf } from './sample-requests.ts'
 
-const { OpCode } = p
-const { NoAuth, MarshallingError, Unimplemented, Ok } = p.ErrorCode
+const { NoAuth, MarshallingError, Unimplemented, Ok } = ErrorCode
 const noAuth = { code: 'NoAuth' }
 const mine = '/t/a/mine'
 const readable = '/t/a/readable'
@@ -45,7 +59,7 @@ export interface Mode {
 
 async function openScene({ consensus, isPartitioned, skipsAcl, ...options }: Mode) {
   const settings = {
-    'DigestAuthenticationProvider.superDigest': p.digestId('root:secret'),
+    'DigestAuthenticationProvider.superDigest': digestId('root:secret'),
     'quorate.keeperApi': 'true',
     ...(skipsAcl && { skipACL: 'yes' }),
     ...(isPartitioned && { 'quorate.partitions': '/t/*', 'quorate.partitions.groups': 1 }),
@@ -57,8 +71,8 @@ async function openScene({ consensus, isPartitioned, skipsAcl, ...options }: Mod
   const tls = options.tls ? await servers.certificate('raw') : undefined
   const port = Number(/:(\d+)/.exec(servers.connectString)![1])
   const capabilities =
-    Object.values(p.Capability).reduce((all: number, it) => all | it, 0) &
-    ~(p.Capability.named | p.Capability.keeperReplies)
+    Object.values(Capability).reduce((all: number, it) => all | it, 0) &
+    ~(Capability.named | Capability.keeperReplies)
   const open = async (login?: string, resumed?: RawSession) => {
     const session = await RawSession.open(port, {
       tls,
@@ -75,12 +89,12 @@ async function openScene({ consensus, isPartitioned, skipsAcl, ...options }: Mod
 type Scene = Awaited<ReturnType<typeof openScene>>
 
 async function logIn(session: RawSession, login: string): Promise<void> {
-  const packet = { type: 0, scheme: 'digest', auth: p.utf8Encode(login) }
-  assert.equal((await session.call(OpCode.auth, p.authPacket, packet)).err, Ok)
+  const packet = { type: 0, scheme: 'digest', auth: utf8Encode(login) }
+  assert.equal((await session.call(OpCode.auth, authPacket, packet)).err, Ok)
 }
 
 /** The operation alone, and within each request that can hold it, after an operation that is allowed. */
-function* formsOf(name: p.OpName, path: string): Iterable<[p.OpCode, Uint8Array]> {
+function* formsOf(name: OpName, path: string): Iterable<[OpCode, Uint8Array]> {
   const type = OpCode[name]
   if (name !== 'check') yield [type, recordOf(name, path)]
   if (operationOf(type).isDataRead)
@@ -100,7 +114,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
   async 'each operation needs its grant'({ open, root }) {
     await using app = await open('app:first')
     for (const [need, codecs] of Object.entries(codecsByNeed))
-      for (const name of Object.keys(codecs) as p.OpName[])
+      for (const name of Object.keys(codecs) as OpName[])
         for (const top of [mine, readable, theirs])
           for (const [type, record] of formsOf(name, `${top}/node`)) {
             const { err } = await app.call(type, rawRecord, record)
@@ -112,7 +126,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
             )
           }
     assert.equal(await app.reconfigure('server.9=127.0.0.1:1:2'), NoAuth)
-    assert.equal((await app.call(OpCode.partitionAdmin, p.pathRecord, { path: '{}' })).err, NoAuth)
+    assert.equal((await app.call(OpCode.partitionAdmin, pathRecord, { path: '{}' })).err, NoAuth)
     for (const top of [readable, theirs])
       assert.equal((await root.exists(`${top}/node`))?.version, 0)
   },
@@ -120,7 +134,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
   async "a copy of an ancestor's ACL needs a grant on that ancestor"({ servers, root }) {
     await using app = await servers.client()
     await app.addAuth('digest', 'app:first')
-    const acl = [...p.openAcl, { perms: 1, id: { scheme: 'digest', id: p.digestId('a:b') } }]
+    const acl = [...openAcl, { perms: 1, id: { scheme: 'digest', id: digestId('a:b') } }]
     for (const top of ['/t/a', mine]) await root.setAcl(top, acl)
     const [near, far] = ['1:0', '2:0'].map((id) => [{ perms: 0, id: { scheme: 'ancestor', id } }])
     const path = `${mine}/copy`
@@ -130,7 +144,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
     await assert.rejects(app.setAcl(path, far), noAuth)
     await assert.rejects(app.transaction().create(`${path}2`, '', { acl: far }).commit(), noAuth)
     await app.delete(path)
-    for (const top of ['/t/a', mine]) await root.setAcl(top, p.openAcl)
+    for (const top of ['/t/a', mine]) await root.setAcl(top, openAcl)
   },
 
   async 'restored watches report only granted nodes, also if the login follows them'({
@@ -146,7 +160,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
       }
       const persistent = { persistentWatches: [theirs], persistentRecursiveWatches: ['/'] }
       assert.equal(
-        (await app.call(type, p.setWatches2Request, { relativeZxid: 0, ...watches, ...persistent }))
+        (await app.call(type, setWatches2Request, { relativeZxid: 0, ...watches, ...persistent }))
           .err,
         Ok,
       )
@@ -164,14 +178,14 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
   async 'a lost grant silences watches, and hides ephemerals and outcomes'({ open, root, change }) {
     await using app = await open('app:first')
     const { zxid: after } = await app.sync('/')
-    const xid = app.sendCreate(`${mine}/lock`, '', p.CreateMode.ephemeral)
+    const xid = app.sendCreate(`${mine}/lock`, '', CreateMode.ephemeral)
     await app.reply()
-    await app.call(OpCode.addWatch, p.addWatchRequest, { path: mine, mode: 1 })
-    const query = { questions: [{ xid, after }], proofs: [p.createdPathsProof([`${mine}/lock`])] }
+    await app.call(OpCode.addWatch, addWatchRequest, { path: mine, mode: 1 })
+    const query = { questions: [{ xid, after }], proofs: [createdPathsProof([`${mine}/lock`])] }
     const shown = async () =>
       [
-        await app.call(OpCode.getEphemerals, p.getEphemeralsRequest, { prefixPath: '/' }),
-        await app.call(OpCode.outcomes, p.outcomesRequest, query),
+        await app.call(OpCode.getEphemerals, getEphemeralsRequest, { prefixPath: '/' }),
+        await app.call(OpCode.outcomes, outcomesRequest, query),
       ].map(({ body }) => Buffer.from(body).includes('lock'))
     assert.deepEqual(await shown(), [true, true])
     await change({ grants: [] })
@@ -189,9 +203,9 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
     for (const regained of [{}, { mode: 'off', grants: [] }, byRole] as const) {
       await using app = await open('app:first')
       const child = `${mine}/new`
-      await app.call(OpCode.getChildren, p.pathWatchRequest, { path: mine, watch: true })
-      await app.call(OpCode.addWatch, p.addWatchRequest, { path: child, mode: 1 })
-      await app.call(OpCode.addWatch, p.addWatchRequest, { path: mine, mode: 0 })
+      await app.call(OpCode.getChildren, pathWatchRequest, { path: mine, watch: true })
+      await app.call(OpCode.addWatch, addWatchRequest, { path: child, mode: 1 })
+      await app.call(OpCode.addWatch, addWatchRequest, { path: mine, mode: 0 })
       await change({ grants: [] })
       await app.sync('/')
       await root.create(child, '')
@@ -209,14 +223,14 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
 
   async 'an owed event outlasts connections'({ open, root, change }) {
     await using first = await open('app:first')
-    await first.call(OpCode.getData, p.pathWatchRequest, { path: mine, watch: true })
+    await first.call(OpCode.getData, pathWatchRequest, { path: mine, watch: true })
     await change({ grants: [] })
     await first.sync('/')
     await root.set(mine, 'missed')
     let relativeZxid = (await first.sync(mine)).zxid
     const resume = async () => {
       const next = await open('app:first', first)
-      await next.call(OpCode.setWatches, p.setWatchesRequest, {
+      await next.call(OpCode.setWatches, setWatchesRequest, {
         ...noWatches,
         relativeZxid,
         dataWatches: [mine],
@@ -244,7 +258,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
       for (const [type, record] of formsOf(name, path))
         assert.equal((await other.call(type, rawRecord, record)).err, NoAuth)
     await other.sync(path)
-    await other.call(OpCode.setWatches, p.setWatchesRequest, {
+    await other.call(OpCode.setWatches, setWatchesRequest, {
       ...noWatches,
       relativeZxid: 0,
       existWatches: [path],
@@ -252,8 +266,8 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
     await using app = await open('app:first')
     await using surplus = await open('app:first')
     const read = async (it: RawSession) =>
-      (await it.call(OpCode.getData, p.pathWatchRequest, { path: mine, watch: true })).err
-    assert.deepEqual([await read(app), await read(surplus)], [Ok, p.ErrorCode.QuotaExceeded])
+      (await it.call(OpCode.getData, pathWatchRequest, { path: mine, watch: true })).err
+    assert.deepEqual([await read(app), await read(surplus)], [Ok, ErrorCode.QuotaExceeded])
     await root.delete(limitsPath)
   },
 
@@ -272,19 +286,17 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
       await using zk = await servers.client()
       await zk.addAuth('digest', `${name}:first`)
       // These are the requests of ActiveStandbyElector.ensureParentZNode for each level below the chroot.
-      const ensure = async (path: string, acl: readonly p.Acl[]) => {
+      const ensure = async (path: string, acl: readonly Acl[]) => {
         await zk.create(path, '', { acl }).catch(async (error: { code: string }) => {
           assert.equal(error.code, 'NodeExists')
           if (!isDeepStrictEqual((await zk.getAcl(path)).acl, acl)) await zk.setAcl(path, acl)
         })
       }
-      const own = [
-        { perms: p.Perms.all, id: { scheme: 'digest', id: p.digestId(`${name}:first`) } },
-      ]
-      for (const acl of [p.openAcl, own]) await ensure(`/hadoop-ha/${name}`, acl)
+      const own = [{ perms: Perms.all, id: { scheme: 'digest', id: digestId(`${name}:first`) } }]
+      for (const acl of [openAcl, own]) await ensure(`/hadoop-ha/${name}`, acl)
       await assert.rejects(ensure('/hadoop-ha', own), noAuth)
     }
-    assert.deepEqual((await root.getAcl('/hadoop-ha')).acl, p.openAcl)
+    assert.deepEqual((await root.getAcl('/hadoop-ha')).acl, openAcl)
   },
 
   async 'a lost grant ends a waiting stream'({ servers, root, change }) {
@@ -303,7 +315,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
   async 'not even a superuser reads the verifiers'({ open, root, change }) {
     const { saslKey } = password('app', 'first')
     const stream = root.changes('/zookeeper', { recursive: true })
-    await root.setAcl(accessPath, p.openAcl)
+    await root.setAcl(accessPath, openAcl)
     await change({})
     await root.create('/zookeeper/cluster/end', '')
     for await (const { path, value } of stream) {
@@ -311,7 +323,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
       if (path.endsWith('end')) break
     }
     await using raw = await open('root:secret')
-    for (const name of Object.keys(codecsByNeed.read) as p.OpName[])
+    for (const name of Object.keys(codecsByNeed.read) as OpName[])
       for (const path of [accessPath, '/zookeeper/cluster'])
         for (const [type, record] of formsOf(name, path))
           assert.ok(
@@ -362,7 +374,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
       }
 
     await using raw = await open('app:first')
-    for (const name of Object.keys(codecsByNeed.read) as p.OpName[])
+    for (const name of Object.keys(codecsByNeed.read) as OpName[])
       for (const [type, record] of formsOf(name, cluster)) {
         const { err, body } = await raw.call(type, rawRecord, record)
         assert.notEqual(err, NoAuth, name)
@@ -378,7 +390,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
     await using app = await open('app:first')
     await change({ revocations: ['user:app'] })
     assert.ok(await app.client.awaitClose())
-    await assert.rejects(open('app:first'), { actual: p.ErrorCode.AuthFailed })
+    await assert.rejects(open('app:first'), { actual: ErrorCode.AuthFailed })
     await assert.rejects(servers.client({ sasl: { username: 'app', password: 'first' } }), {
       code: 'AuthFailed',
     })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, type OpName } from '@quorate/protocol'
-import { operationOf } from '@quorate/replica/internal'
+import { OpCode, type OpName } from '@quorate/protocol/client/op-code'
+import { operationOf } from '@quorate/replica/front/operations'
 import { checkGrants } from './grant-cases.ts'
 import { codecsByNeed, namesByRule } from './sample-requests.ts'
 

@@ -1,7 +1,35 @@
 /** A request of each operation. The test of grants fails for an operation that is missing here. */
-import * as p from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { changesRequest, historyRequest } from '@quorate/protocol/client/change-records'
+import {
+  addWatchRequest,
+  createRequest,
+  createTtlRequest,
+  pathRecord,
+  pathVersionRequest,
+  pathWatchRequest,
+  setAclRequest,
+  setDataRequest,
+  watchTypeRequest,
+} from '@quorate/protocol/client/client-records'
+import {
+  checkStatRequest,
+  filteredListRequest,
+  listWithDataRequest,
+  pathLimitRequest,
+} from '@quorate/protocol/client/keeper-records'
+import {
+  childrenPageRequest,
+  deleteSubtreeRequest,
+} from '@quorate/protocol/client/large-tree-records'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode, type OpName } from '@quorate/protocol/client/op-code'
+import { subtreeHistoryRequest } from '@quorate/protocol/client/subtree-records'
+import { type Codec, encode, int } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
 
-const { OpCode, encode, concatBytes, int } = p
 const zxids = { czxid: -1, mzxid: -1, pzxid: -1, ctime: -1, mtime: -1 }
 const stat = {
   ...zxids,
@@ -15,8 +43,8 @@ const stat = {
 /** Each codec takes the fields that it knows. */
 export const fieldsOn = (path: string) => ({
   path,
-  data: p.utf8Encode('x'),
-  acl: p.openAcl,
+  data: utf8Encode('x'),
+  acl: openAcl,
   flags: 0,
   ttl: 0,
   version: -1,
@@ -37,50 +65,50 @@ export const fieldsOn = (path: string) => ({
   type: 3,
 })
 type Fields = ReturnType<typeof fieldsOn>
-type Encoder = { encode: (writer: p.JuteWriter, fields: Fields) => void }
+type Encoder = { encode: (writer: JuteWriter, fields: Fields) => void }
 
 /** The operations on one node, by the grant that they need. */
-export const codecsByNeed: Record<'read' | 'write', Partial<Record<p.OpName, Encoder>>> = {
+export const codecsByNeed: Record<'read' | 'write', Partial<Record<OpName, Encoder>>> = {
   read: {
-    exists: p.pathWatchRequest,
-    getData: p.pathWatchRequest,
-    getChildren: p.pathWatchRequest,
-    getChildren2: p.pathWatchRequest,
-    getACL: p.pathRecord,
-    getAllChildrenNumber: p.pathRecord,
-    getNodeType: p.pathRecord,
-    getChildrenPage: p.childrenPageRequest,
-    addWatch: p.addWatchRequest,
-    checkWatches: p.watchTypeRequest,
-    removeWatches: p.watchTypeRequest,
-    filteredList: p.filteredListRequest,
-    listWithData: p.listWithDataRequest,
-    listRecursive: p.pathLimitRequest,
-    check: p.pathVersionRequest,
-    checkNotExists: p.pathVersionRequest,
-    checkStat: p.checkStatRequest,
-    getHistory: p.historyRequest,
-    getSubtreeHistory: p.subtreeHistoryRequest,
-    readChanges: p.changesRequest,
+    exists: pathWatchRequest,
+    getData: pathWatchRequest,
+    getChildren: pathWatchRequest,
+    getChildren2: pathWatchRequest,
+    getACL: pathRecord,
+    getAllChildrenNumber: pathRecord,
+    getNodeType: pathRecord,
+    getChildrenPage: childrenPageRequest,
+    addWatch: addWatchRequest,
+    checkWatches: watchTypeRequest,
+    removeWatches: watchTypeRequest,
+    filteredList: filteredListRequest,
+    listWithData: listWithDataRequest,
+    listRecursive: pathLimitRequest,
+    check: pathVersionRequest,
+    checkNotExists: pathVersionRequest,
+    checkStat: checkStatRequest,
+    getHistory: historyRequest,
+    getSubtreeHistory: subtreeHistoryRequest,
+    readChanges: changesRequest,
   },
   write: {
-    create: p.createRequest,
-    create2: p.createRequest,
-    createContainer: p.createRequest,
-    createTTL: p.createTtlRequest,
-    createIfNotExists: p.createRequest,
-    setData: p.setDataRequest,
-    setACL: p.setAclRequest,
-    delete: p.pathVersionRequest,
-    tryRemove: p.pathVersionRequest,
-    removeRecursive: p.pathLimitRequest,
-    deleteSubtree: p.deleteSubtreeRequest,
-    forgetHistory: p.pathRecord,
+    create: createRequest,
+    create2: createRequest,
+    createContainer: createRequest,
+    createTTL: createTtlRequest,
+    createIfNotExists: createRequest,
+    setData: setDataRequest,
+    setACL: setAclRequest,
+    delete: pathVersionRequest,
+    tryRemove: pathVersionRequest,
+    removeRecursive: pathLimitRequest,
+    deleteSubtree: deleteSubtreeRequest,
+    forgetHistory: pathRecord,
   },
 }
 
 /** The other operations, by their rule. All but the last group have a case of their own. */
-export const namesByRule: Record<string, readonly p.OpName[]> = {
+export const namesByRule: Record<string, readonly OpName[]> = {
   each: ['multi', 'multiRead', 'linearizableRead'],
   ensemble: ['reconfig', 'partitionAdmin'],
   results: ['setWatches', 'setWatches2', 'getEphemerals', 'outcomes'],
@@ -99,24 +127,24 @@ export const namesByRule: Record<string, readonly p.OpName[]> = {
   ],
 }
 
-export const rawRecord: p.Codec<Uint8Array> = {
+export const rawRecord: Codec<Uint8Array> = {
   encode: (out, bytes) => out.writeBytes(bytes),
   decode: () => new Uint8Array(0),
 }
 
-export function recordOf(name: p.OpName, path: string): Uint8Array {
-  const out = new p.JuteWriter()
+export function recordOf(name: OpName, path: string): Uint8Array {
+  const out = new JuteWriter()
   ;(codecsByNeed.read[name] ?? codecsByNeed.write[name])!.encode(out, fieldsOn(path))
   return out.copy()
 }
 
-export function multiOf(...operations: (readonly [p.OpName, path: string])[]): Uint8Array {
-  const out = new p.JuteWriter()
+export function multiOf(...operations: (readonly [OpName, path: string])[]): Uint8Array {
+  const out = new JuteWriter()
   for (const [name, path] of operations) {
-    p.writeMultiHeader(out, OpCode[name], false, -1)
+    writeMultiHeader(out, OpCode[name], false, -1)
     out.writeBytes(recordOf(name, path))
   }
-  p.writeMultiHeader(out, -1, true, -1)
+  writeMultiHeader(out, -1, true, -1)
   return out.copy()
 }
 

@@ -1,5 +1,7 @@
 /** Runs an engine for the compliance suite, in the in-memory ensemble of the consensus package's tests. */
-import type { EngineName, Membership, ZabOptions } from '@quorate/consensus'
+import type { EngineName } from '@quorate/consensus/engine/engine'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import type { ZabOptions } from '@quorate/consensus/zab/zab-ports'
 import type { EngineEnsemble, EngineHost, EngineUnderTest, EnsemblePlan } from '@quorate/testkit'
 import { membershipOf } from '../../../consensus/test/world/memberships.ts'
 import { MemoryEnsemble } from '../../../consensus/test/world/memory-ensemble.ts'

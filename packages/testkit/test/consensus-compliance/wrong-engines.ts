@@ -1,5 +1,11 @@
 /** Engines that break one promise each. */
-import type { LeaderHost, LeaderTerm, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
+import type {
+  LeaderHost,
+  LeaderTerm,
+  LearnerHost,
+  LearnerTerm,
+  Proposal,
+} from '@quorate/consensus/engine/terms'
 import type { EngineHost, EngineUnderTest } from '@quorate/testkit'
 import { MemoryHistory } from '../../../consensus/test/world/memory-history.ts'
 import { memoryEngine } from './memory-engine.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Disk, DiskFile } from '@quorate/log'
+import type { Disk, DiskFile } from '@quorate/log/disk/disk'
 import { MemoryMachine } from '../../src/disk/memory-machine.ts'
 
 test('the next life of a machine finds what was synced, and nothing else', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { consensusNames } from '@quorate/server'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { limits, rolesOf, watchedEnsemble } from './watched-ensemble.ts'
 import { until } from '../../../../harness/wait.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, describe, it } from 'node:test'
 import { type DeleteProgress, ZooKeeper } from '@quorate/client'
-import { consensusNames } from '@quorate/server'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { startServer } from '@quorate/testkit'
 import { limits, rolesOf, watchedEnsemble } from './watched-ensemble.ts'
 import { until } from '../../../../harness/wait.ts'

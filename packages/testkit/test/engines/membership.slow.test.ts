@@ -1,7 +1,7 @@
 /** `reconfig` with every consensus engine. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { consensusNames } from '@quorate/server'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import type { TestMember } from '../../src/index.ts'
 import { limits, rolesOf, watchedEnsemble } from './watched-ensemble.ts'
 import { until } from '../../../../harness/wait.ts'

@@ -1,7 +1,7 @@
 /** What an operator sees with every consensus engine: roles, metrics, and failures of disks. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { consensusNames } from '@quorate/server'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { limits, logged, metricsOf, rolesOf, watchedEnsemble } from './watched-ensemble.ts'
 import { until } from '../../../../harness/wait.ts'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'

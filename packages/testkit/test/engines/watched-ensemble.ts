@@ -1,5 +1,6 @@
 /** An ensemble on real sockets whose log lines and metrics a test can read. */
-import type { ConsensusName, LogLine } from '@quorate/server'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { LogLine } from '@quorate/server/logging/server-log'
 import {
   startEnsemble,
   type StartEnsembleOptions,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { LogLine } from '@quorate/server'
+import type { LogLine } from '@quorate/server/logging/server-log'
 import { startEnsemble, type TestEnsemble } from '../../src/index.ts'
 
 const registry = '/zookeeper/cluster/registry'

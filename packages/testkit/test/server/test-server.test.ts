@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { sessionPassword } from '@quorate/protocol'
+import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { startEnsemble, startServer, type AnyZooKeeper } from '../../src/index.ts'
 
 const limits = { timeout: 20_000 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { consensusNames } from '@quorate/server'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { startServer } from '../../src/index.ts'
 import { until } from '../../../../harness/wait.ts'
 import { limits, metricsOf, rolesOf, watchedEnsemble } from '../engines/watched-ensemble.ts'

@@ -3,7 +3,8 @@
  *
  * The built-in schemes are `world`, `auth` (in requests only), `digest`, `ip`, `sasl` and `x509`.
  */
-import { type Acl, type Id, utf8Length } from '@quorate/protocol'
+import type { Acl, Id } from '@quorate/protocol/client/acl'
+import { utf8Length } from '@quorate/protocol/platform/utf8'
 import { AclIndex } from './acl-index.ts'
 import { isDistinguishedName } from './distinguished-name.ts'
 import { creatorIdentities, type Identity } from './identity.ts'

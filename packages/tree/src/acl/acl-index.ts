@@ -1,5 +1,5 @@
 /** An ACL indexed by identity, for lists so long that a scan would cost milliseconds per request. */
-import type { Acl } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
 import type { Identity } from './identity.ts'
 import { type IpNetwork, parseIpNetwork, parsePeerAddress } from './ip-match.ts'
 

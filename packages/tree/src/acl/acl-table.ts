@@ -12,15 +12,11 @@
  *
  * ACLs are looked up by their encoding, as requests and transactions carry them, so a known ACL is never decoded.
  */
-import {
-  type Acl,
-  aclList,
-  assertInvariant,
-  encode,
-  JuteReader,
-  type JuteWriter,
-  openAcl,
-} from '@quorate/protocol'
+import { type Acl, aclList, openAcl } from '@quorate/protocol/client/acl'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { aclSchemes, fixAcl, openPermsOf } from './acl-check.ts'
 import { HashedPathMap } from '../store/hashed-path-map.ts'
 import { pathHash } from '../store/path-hash.ts'

@@ -8,7 +8,9 @@
  *
  * Compatibility: Apache ZooKeeper does not know the scheme, and answers InvalidACL.
  */
-import { type Acl, lastSlash, Perms, readInt32 } from '@quorate/protocol'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
 
 export interface AncestorRequest {
   /** Where the ancestor's path ends within the node's. The root's path is empty. */

@@ -1,5 +1,5 @@
 /** A client's identities by scheme, so that the cost of checking an ACL entry does not depend on their number or length. */
-import type { Id } from '@quorate/protocol'
+import type { Id } from '@quorate/protocol/client/acl'
 import { type Identity, isAuthenticated, isSuper } from './identity.ts'
 import { type IpNetwork, networkContains, parseIpNetwork, parsePeerAddress } from './ip-match.ts'
 

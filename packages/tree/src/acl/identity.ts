@@ -2,7 +2,7 @@
  * The identities of a client connection. A connection starts with its peer's address and gains identities as it authenticates. They belong
  * to the connection, not to the session.
  */
-import type { Id } from '@quorate/protocol'
+import type { Id } from '@quorate/protocol/client/acl'
 import { formatIpAddress, parsePeerAddress } from './ip-match.ts'
 
 /** A scheme and the client's id in that scheme, such as `digest` and `bob:hash`, or `ip` and `10.0.0.1`. */

@@ -2,7 +2,7 @@
  * The error for an ACL whose entries have a null scheme or id. Apache ZooKeeper reports InvalidACL where it checks for null, and
  * MarshallingError where it dereferences one, so the result depends on the order of its steps (PrepRequestProcessor.fixupACL).
  */
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { aclSchemes, fixAcl } from './acl-check.ts'
 import type { Identity } from './identity.ts'
 

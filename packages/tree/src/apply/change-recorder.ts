@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** A create, setData or reconfig, as spans of its transaction. Each span follows its length, and the data follows the path. */
 export interface WrittenData {

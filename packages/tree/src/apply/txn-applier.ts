@@ -4,17 +4,13 @@
  * The leader has already validated them. An operation can be impossible (its node is missing, for example) only during replay over a fuzzy
  * snapshot. Its effect on the parent is still applied.
  */
-import {
-  ErrorCode,
-  JuteReader,
-  lastSlash,
-  OpCode,
-  partitionTxn,
-  type Platform,
-  type SessionId,
-  sessionIdOf,
-  type Zxid,
-} from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { partitionTxn } from '@quorate/protocol/txn/partition-txn'
+import { type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { OutcomeMoment } from '../outcomes/outcome-buffer.ts'
 import { descendantsOf } from '../store/child-lists.ts'
 import { containerOwnerHigh, ttlOwnerHigh, ttlOwnerLow } from '../store/node-owner.ts'

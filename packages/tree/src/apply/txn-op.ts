@@ -1,14 +1,12 @@
 /**
  * One operation of a transaction, as spans of its bytes. A single reused object: applying a transaction allocates nothing.
  */
-import {
-  digestVersion,
-  JuteError,
-  type JuteReader,
-  type JuteWriter,
-  OpCode,
-  readInt32,
-} from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { digestVersion } from '@quorate/protocol/txn/txn-records'
 
 /**
  * The length of the marker after a create in a multi that was requested as create2, whose reply has a Stat. Any other create is followed by

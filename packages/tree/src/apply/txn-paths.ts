@@ -1,5 +1,9 @@
 /** The paths that a transaction names, so that a stored tree can load them before it is applied. */
-import { JuteReader, OpCode, partitionTxn, txnHeaderLength, utf8Encode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { partitionTxn } from '@quorate/protocol/txn/partition-txn'
+import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { TxnOp } from './txn-op.ts'
 
 const limits = { lengthMax: 0x7fff_ffff }

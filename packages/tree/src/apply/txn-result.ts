@@ -2,14 +2,12 @@
  * The client's result for the last applied transaction: the error code and reply body at the time it took effect. Every server computes it
  * for every transaction, even during replay, so that all servers have the same {@link OutcomeTable}.
  */
-import {
-  ErrorCode,
-  JuteWriter,
-  OpCode,
-  type Platform,
-  statLength,
-  writeMultiHeader,
-} from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { statLength } from '@quorate/protocol/client/stat'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { viewSlackBytes } from '../store/view-slack.ts'
 import { absent, IntField } from '../store/node-store.ts'
 import { bodyBytesMax } from '../outcomes/outcome-buffer.ts'

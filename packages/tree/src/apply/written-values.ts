@@ -1,14 +1,11 @@
 /** The values that a transaction leaves in the tree, for a search of the log that has no tree. */
-import {
-  JuteReader,
-  OpCode,
-  PageReader,
-  partitionTxn,
-  readInt32,
-  txnHeader,
-  utf8Decode,
-  type Zxid,
-} from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import { PageReader, partitionTxn } from '@quorate/protocol/txn/partition-txn'
+import { txnHeader } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { blankRecord, readPersistedStat } from '../stored/format/node-record.ts'
 import { TxnOp } from './txn-op.ts'
 

@@ -1,5 +1,5 @@
 /** The deprecated members of `Tree`, which inherits them. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { NodeStore } from '../store/node-store.ts'
 import type { TreeState } from '../store/tree-state.ts'
 

@@ -2,7 +2,8 @@
  * Buffers outcomes in order before they move to their sessions' rings. Appending one is cheap, and most outcomes of a busy
  * session are superseded before they have to move.
  */
-import { highHalf, lowHalf, makeZxid, type Zxid } from '@quorate/protocol'
+import { highHalf, lowHalf } from '@quorate/protocol/jute/bytes'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { RequestContext } from '../prepare/request-context.ts'
 import { EntryField, outcomesPerSession } from './outcome-rings.ts'
 import { noSession, type OutcomeSessions } from './outcome-sessions.ts'

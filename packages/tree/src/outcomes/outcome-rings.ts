@@ -4,7 +4,9 @@
  *
  * Short bodies, such as a Stat or a path, are stored inline. A longer body has its own block.
  */
-import { highHalf, type JuteWriter, lowHalf, makeZxid, type Zxid } from '@quorate/protocol'
+import { highHalf, lowHalf } from '@quorate/protocol/jute/bytes'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { ByteSlab } from '../store/byte-slab.ts'
 import { viewSlackBytes } from '../store/view-slack.ts'
 import { type OutcomeSessions, SessionField } from './outcome-sessions.ts'

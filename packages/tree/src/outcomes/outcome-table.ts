@@ -14,20 +14,17 @@
  * Time comes from transaction timestamps, which come from the leaders' wall clocks. Each advance counts as at most a second, and the
  * first one of an epoch is ignored, so a clock change never expires all outcomes at once.
  */
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { highHalf, lowHalf, readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
   epochOf,
-  ErrorCode,
-  highHalf,
-  type JuteWriter,
-  lowHalf,
-  readInt32,
-  readLong,
   type SessionId,
   sessionIdHigh,
   sessionIdLow,
   sessionIdOf,
   type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/txn/zxid'
 import { type OutcomeMoment, OutcomeBuffer, type OutcomeResult } from './outcome-buffer.ts'
 import {
   type ByteSpan,

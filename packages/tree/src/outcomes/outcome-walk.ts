@@ -2,7 +2,8 @@
  * Serialises the outcome table as it was at one moment, in slices, while it keeps changing, as {@link SnapshotWalk} does for the tree. A
  * session that is about to change before the walk reaches it is serialised early, into a buffer.
  */
-import { JuteWriter, type Zxid } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { OutcomeRings } from './outcome-rings.ts'
 import { type OutcomeSessions, SessionField } from './outcome-sessions.ts'
 

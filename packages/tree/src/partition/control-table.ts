@@ -7,7 +7,9 @@
  *    stored counters of /zookeeper.
  * 3. A node of that name that a client created, and which therefore has a czxid, is not a table.
  */
-import type { Acl, PartitionTxn, Platform } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { PartitionTxn } from '@quorate/protocol/txn/partition-txn'
 import type { AclTable } from '../acl/acl-table.ts'
 import { controlPath } from '../prepare/reserved-paths.ts'
 import { childPath, descendantsOf, nameOffset } from '../store/child-lists.ts'

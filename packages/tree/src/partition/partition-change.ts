@@ -1,5 +1,6 @@
 /** What a group's leader asks the preparer to log as a partition transaction. */
-import { countPageEntries, type PartitionTxn, type SessionId } from '@quorate/protocol'
+import { countPageEntries, type PartitionTxn } from '@quorate/protocol/txn/partition-txn'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 
 export interface PartitionChange {
   /** Changes to the group's partitioning metadata, as JSON values. `undefined` deletes the key. */

@@ -1,5 +1,6 @@
 /** The order in which a subtree is walked: parents first, and siblings by the bytes of their names. */
-import { slash, spanEquals } from '@quorate/protocol'
+import { slash } from '@quorate/protocol/client/path'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
 import { childPath, type ChildLists, nameOffset } from '../store/child-lists.ts'
 import { absent, IntField, type NodeStore } from '../store/node-store.ts'
 

@@ -5,7 +5,8 @@
  *    current at a constant cost per change, so moving the subtree to another consensus group needs no walk while writes are paused.
  * 2. The digest covers path, data, Stat and ACL, and is the same on every tree with the same subtree.
  */
-import { JuteWriter, type Platform } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { writePersistedStat } from '../snapshot/snapshot-walk.ts'
 import { DigestSum, formatDigest } from '../store/node-digest.ts'
 import { IntField } from '../store/node-store.ts'

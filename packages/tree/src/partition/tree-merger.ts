@@ -4,14 +4,11 @@
  * 1. Zxids need not rise from one call to the next, because each group has its own. The tree's last zxid is the highest so far.
  * 2. The tree gets no control table, records no outcomes and checks no digests.
  */
-import {
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  type Platform,
-  type SessionId,
-  type Zxid,
-} from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { TxnApplier } from '../apply/txn-applier.ts'
 import type { QuotaManager } from '../quota/quota-manager.ts'
 import { absent, IntField } from '../store/node-store.ts'

@@ -5,7 +5,8 @@
  * 2. The result depends only on the tree's contents, not on the order of siblings in memory, so all replicas agree.
  * 3. Entries outside the unit, and nodes whose parent is missing, are ignored. The comparison of digests detects an incomplete copy.
  */
-import { PageReader, slash } from '@quorate/protocol'
+import { slash } from '@quorate/protocol/client/path'
+import { PageReader } from '@quorate/protocol/txn/partition-txn'
 import { openAclId } from '../acl/acl-table.ts'
 import type { QuotaManager } from '../quota/quota-manager.ts'
 import { childPath } from '../store/child-lists.ts'

@@ -3,18 +3,15 @@
  * changes nothing becomes a check, and a recursive remove becomes one delete for each node. A result mark after each record tells Quorate
  * servers what the reply holds (ADR 47).
  */
-import {
-  encode,
-  ErrorCode,
-  isValidPath,
-  type JuteWriter,
-  lastSlash,
-  OpCode,
-  Perms,
-  sessionIdOf,
-  stat,
-  writeInt32,
-} from '@quorate/protocol'
+import { Perms } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { isValidPath, lastSlash } from '@quorate/protocol/client/path'
+import { stat } from '@quorate/protocol/client/stat'
+import { writeInt32 } from '@quorate/protocol/jute/bytes'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { sessionIdOf } from '@quorate/protocol/txn/zxid'
 import { noResult, resultMarkLength } from '../apply/txn-op.ts'
 import { isWithin } from '../partition/subtree-order.ts'
 import { absent } from '../store/node-store.ts'

@@ -2,20 +2,14 @@
  * Checks one write against the tree plus the proposals in flight, and writes its transaction record. The order of the checks is observable
  * and follows PrepRequestProcessor.
  */
-import {
-  ErrorCode,
-  hasTtl,
-  isCreateMode,
-  isValidPath,
-  type JuteWriter,
-  lastSlash,
-  OpCode,
-  Perms,
-  sessionIdOf,
-  ttlMax,
-  utf8Encode,
-  type Zxid,
-} from '@quorate/protocol'
+import { Perms } from '@quorate/protocol/client/acl'
+import { hasTtl, isCreateMode, ttlMax } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { isValidPath, lastSlash } from '@quorate/protocol/client/path'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { nullEntryError } from '../acl/null-entries.ts'
 import { ancestorRequestOf, copyAcl } from '../acl/ancestor-acl.ts'
 import { encodedBytes, expandedBytes, fixAcl, isAllowed } from '../acl/acl-check.ts'

@@ -7,7 +7,8 @@
  * 3. {@link digest} is the tree's digest after the last proposal.
  * 4. The result of {@link find} is valid until the next {@link beginRequest}, unless it was edited.
  */
-import { assertInvariant, type SessionId, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { DigestSum, isBelowSystemRoot } from '../store/node-digest.ts'
 import { absent, IntField } from '../store/node-store.ts'
 import { pathHash } from '../store/path-hash.ts'

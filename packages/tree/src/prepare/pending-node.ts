@@ -1,5 +1,5 @@
 /** A node's state after the proposals in flight. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { IntField, LongField, type NodeStore } from '../store/node-store.ts'
 
 /** Only {@link PendingChanges} and, between `edit` and `commit`, the preparer may change it. Instances are pooled to avoid allocation. */

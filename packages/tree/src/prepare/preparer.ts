@@ -5,21 +5,21 @@
  * A failed request becomes an error transaction, which is ordered like any other. The order of the checks is observable and follows
  * PrepRequestProcessor; see each method.
  */
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { writeInt32 } from '@quorate/protocol/jute/bytes'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { partitionTxn } from '@quorate/protocol/txn/partition-txn'
+import { digestVersion } from '@quorate/protocol/txn/txn-records'
 import {
-  digestVersion,
-  ErrorCode,
-  type JuteReader,
-  JuteWriter,
-  lastSlash,
-  OpCode,
-  partitionTxn,
+  type SessionId,
   sessionIdHigh,
   sessionIdLow,
   sessionIdOf,
-  type SessionId,
-  writeInt32,
   type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/txn/zxid'
 import { isCleanable } from '../store/owner-index.ts'
 import type { OwnerKind } from '../store/node-owner.ts'
 import { LongField } from '../store/node-store.ts'

@@ -2,7 +2,10 @@
  * Parses a client's write without executing it, to check that the leader can read it and whether it creates an ephemeral. A server does
  * this before it forwards a write, because an Apache ZooKeeper leader may never answer a request that it cannot read.
  */
-import { isCreateMode, JuteError, type JuteReader, OpCode } from '@quorate/protocol'
+import { isCreateMode } from '@quorate/protocol/client/create-mode'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { isCreate, nextOperation, WriteRequest } from './write-request.ts'
 
 export class RequestCheck {

@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Identity } from '../acl/identity.ts'
 
 /** The client that sent a request, and the zxid and time assigned to the request. */

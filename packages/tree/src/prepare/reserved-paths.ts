@@ -1,5 +1,5 @@
 /** Paths that ordinary clients may not change, whatever the ACLs say. */
-import { spanEquals } from '@quorate/protocol'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
 import { isWithin } from '../partition/subtree-order.ts'
 
 export const configPath: Uint8Array = bytesOf('/zookeeper/config')

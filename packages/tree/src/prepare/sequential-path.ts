@@ -1,4 +1,5 @@
-import { spanEquals, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { ByteSpan } from '../outcomes/outcome-rings.ts'
 import type { WriteRequest } from './write-request.ts'
 

@@ -1,17 +1,13 @@
 /**
  * A client's write, decoded into spans of the request's bytes. The leader reuses one object, so decoding allocates nothing.
  */
-import {
-  type Acl,
-  CreateMode,
-  hasTtl,
-  isCreateMode,
-  JuteError,
-  JuteReader,
-  OpCode,
-  readInt32,
-  statLength,
-} from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { CreateMode, hasTtl, isCreateMode } from '@quorate/protocol/client/create-mode'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { statLength } from '@quorate/protocol/client/stat'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { RequestedEntry } from '../acl/null-entries.ts'
 
 /** "QVER" as the `err` of a multi's header, where stock clients send −1 or 0. A marked setData names the node's new version (ADR 77). */

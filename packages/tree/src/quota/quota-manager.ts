@@ -2,7 +2,7 @@
  * Keeps the quota table in sync with the tree's limits and stats nodes, and tracks usage as other nodes change. Every server writes the
  * usage directly into the stats nodes, without a transaction, a new version or a watch event.
  */
-import { type Platform } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { descendantsOf } from '../store/child-lists.ts'
 import { absent, IntField, LongField } from '../store/node-store.ts'
 import {

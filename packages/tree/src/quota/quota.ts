@@ -8,7 +8,9 @@
  * 2. A node counts towards one quota only: its own, or else that of its nearest ancestor.
  * 3. Usage is known while the stats node exists. Without it, nothing is counted or refused.
  */
-import { lastSlash, slash, spanEquals, utf8Encode } from '@quorate/protocol'
+import { lastSlash, slash } from '@quorate/protocol/client/path'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { HashedPathMap } from '../store/hashed-path-map.ts'
 import { extendHash, finishHash, hashStart, pathHash } from '../store/path-hash.ts'
 import type { QuotaText } from './quota-text.ts'

@@ -2,7 +2,7 @@
  * The ids that look like a TTL but are known to have been issued to sessions. A server numbers its sessions from 0 in the last 16 bits
  * of the id, so each session that a snapshot mentions proves that the lower numbers were issued too.
  */
-import { sessionIdHigh, sessionIdLow } from '@quorate/protocol'
+import { sessionIdHigh, sessionIdLow } from '@quorate/protocol/txn/zxid'
 import { ttlOf } from '../store/node-owner.ts'
 import type { TreeState } from '../store/tree-state.ts'
 

@@ -4,7 +4,12 @@
  * Entries are numbered from 1 and stored in a ring. Each links to the previous entry in its hash bucket. Nothing is removed: a search stops
  * at the first number whose slot has been overwritten.
  */
-import { type SessionId, sessionIdHigh, sessionIdLow, sessionIdOf } from '@quorate/protocol'
+import {
+  type SessionId,
+  sessionIdHigh,
+  sessionIdLow,
+  sessionIdOf,
+} from '@quorate/protocol/txn/zxid'
 
 export type SessionEnd = 'closed' | 'expired'
 

@@ -3,7 +3,9 @@
  * find duplicate nodes and missing parents, but only for as many nodes as fit its budget. The znodes with partitioning metadata keep their
  * data, because loading the tree parses it.
  */
-import type { Acl, Platform, Zxid } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isWithin } from '../partition/subtree-order.ts'
 import { controlPath } from '../prepare/reserved-paths.ts'
 import { DigestSum, isBelowSystemRoot, NodeDigester } from '../store/node-digest.ts'

@@ -2,7 +2,9 @@
  * The interfaces that write a tree to a snapshot and load it from one. The log package owns the file format (header, seals, compression),
  * and the tree owns the content.
  */
-import type { Acl, JuteWriter, SessionId, Zxid } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { KeptOutcome } from '../outcomes/outcome-table.ts'
 import type { OutcomeBounds, OutcomeImage } from '../outcomes/outcome-walk.ts'
 

@@ -9,7 +9,10 @@
  * ancestors. Nodes created later carry the walk's number and are skipped. No copy of the tree and no old versions are kept, and a change
  * costs at most one early write per node.
  */
-import { assertInvariant, JuteWriter, type Platform, type Zxid } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { absent, IntField, LongField, type NodeStore, rootNode } from '../store/node-store.ts'
 import type { OutcomeTable } from '../outcomes/outcome-table.ts'
 import type { OutcomeImage } from '../outcomes/outcome-walk.ts'

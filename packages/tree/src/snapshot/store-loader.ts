@@ -1,16 +1,15 @@
 /** Fills an empty tree from a snapshot. */
+import type { Acl } from '@quorate/protocol/client/acl'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import {
-  type Acl,
-  lastSlash,
-  readInt32,
-  readLong,
   type SessionId,
   sessionIdHigh,
   sessionIdLow,
   sessionIdOf,
-  utf8Decode,
   type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/txn/zxid'
 import { absent, IntField, LongField } from '../store/node-store.ts'
 import type { KeptOutcome, OutcomeTable } from '../outcomes/outcome-table.ts'
 import type { OutcomeBounds } from '../outcomes/outcome-walk.ts'

@@ -11,7 +11,7 @@
  * The first chunks are short, each twice as long as the previous one, because a process with many trees has mostly small ones. The
  * remaining page numbers of a short chunk stay unused. A block larger than a chunk gets its own chunk, which is dropped when it is freed.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { TreeError } from '../tree-error.ts'
 import type { Reclamation } from './reclaimer.ts'
 import { extend } from './record-numbers.ts'

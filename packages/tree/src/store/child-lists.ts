@@ -1,5 +1,5 @@
 /** Lists the children of a node. */
-import type { JuteWriter } from '@quorate/protocol'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { absent, IntField, type NodeStore } from './node-store.ts'
 
 /** How many more names may be indexed. A name counts once more for each 32 bytes. */

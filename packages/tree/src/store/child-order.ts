@@ -6,7 +6,7 @@
  * 2. Each child before `#unindexed` in the order of siblings has one entry, in the range of its name. There are no other entries.
  * 3. Two neighbouring ranges together fill more than half of one, which bounds the memory per child.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { type IndexBudget, nameOffset } from './child-lists.ts'
 import { absent, IntField, type NodeStore, noBytes } from './node-store.ts'
 

@@ -7,7 +7,7 @@
  * 1. All entries of one hash form one chain, and no chain is empty.
  * 2. A key is the map's own copy; it does not change while it is in the map.
  */
-import { spanEquals } from '@quorate/protocol'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
 
 export interface PathEntry<V> {
   readonly path: Uint8Array

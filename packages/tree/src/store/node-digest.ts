@@ -7,13 +7,10 @@
  *
  * The CRC over path and data is kept with each node, so a change of the stat alone never reads the data again.
  */
-import {
-  crc32OfWords,
-  highHalf,
-  lowHalf,
-  type Platform,
-  type StatPersisted,
-} from '@quorate/protocol'
+import type { StatPersisted } from '@quorate/protocol/client/stat'
+import { highHalf, lowHalf } from '@quorate/protocol/jute/bytes'
+import { crc32OfWords } from '@quorate/protocol/platform/checksums'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import type { DigestHalves } from '../snapshot/snapshot-image.ts'
 import { viewSlackBytes } from './view-slack.ts'
 

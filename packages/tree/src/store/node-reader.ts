@@ -5,7 +5,8 @@
  * (`TreeStorage.endTurn`); keep the path to refer to a node for longer. On a stored tree, any method that finds or lists nodes may read
  * the store, and throws TreeError TREE_STORE_FAILED if that fails.
  */
-import type { JuteWriter, SessionId } from '@quorate/protocol'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { nodesAfter } from '../partition/subtree-order.ts'
 import { type ChildLists, descendantsOf } from './child-lists.ts'
 import { IntField, LongField, type NodeStore } from './node-store.ts'

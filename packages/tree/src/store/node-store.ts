@@ -6,15 +6,11 @@
  * 2. Siblings are linked in creation order; a new node is the last child.
  * 3. A node's number and blocks move only in {@link NodeStore.reclaim}. The number of a removed node is reused.
  */
-import {
-  assertInvariant,
-  lastSlash,
-  type Platform,
-  spanEquals,
-  writeInt32,
-  writeLong,
-  type Zxid,
-} from '@quorate/protocol'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { spanEquals, writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ByteSlab } from './byte-slab.ts'
 import { setLong } from './node-digest.ts'
 import { keepPathHash, pathHash } from './path-hash.ts'

@@ -1,5 +1,5 @@
 /** Finds the ephemeral, container and TTL nodes of a tree. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { OwnerKind } from './node-owner.ts'
 import type { NodeStore } from './node-store.ts'
 

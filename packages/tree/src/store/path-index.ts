@@ -8,7 +8,7 @@
  *
  * With the hash in the slot, probing and splitting read no node records. In a large tree, each such read misses the CPU's caches.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Reclamation } from './reclaimer.ts'
 
 const firstSegmentSlots = 1_024

@@ -1,5 +1,5 @@
 /** Runs the work that frees memory in slices, between requests (docs/adr/0059). */
-import type { Platform } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol/platform/platform'
 
 /**
  * Work that yields after a few milliseconds at most. Its tables are consistent at each yield, and may change before it continues. A

@@ -5,7 +5,7 @@
  * 1. A bit of level 0 is set if its number is in use. A bit of a higher level is set if that word of the level below is full.
  * 2. No word of the top level before `#firstOpenWord` has a clear bit.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { type Reclamation, sliceRecords } from './reclaimer.ts'
 
 export const pageShift = 12

@@ -2,7 +2,9 @@
  * The tree's state and the primitives that change a node. All changes go through this class, which keeps the digest, the owner index and an
  * open snapshot consistent.
  */
-import { type Acl, type Platform, type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { AclTable } from '../acl/acl-table.ts'
 import { DigestSum, isBelowSystemRoot, NodeDigester } from './node-digest.ts'
 import { type OwnerKind, ownerKind } from './node-owner.ts'

@@ -1,5 +1,6 @@
 /** Feeds a stored tree to a loader as if it were a snapshot, so that the tools for snapshots also read checkpoints. */
-import { JuteWriter, readInt32 } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { KeptOutcome } from '../outcomes/outcome-table.ts'
 import type { TreeLoader } from '../snapshot/snapshot-image.ts'
 import { decodeAcl, readAcls } from './format/acl-records.ts'

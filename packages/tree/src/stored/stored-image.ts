@@ -2,7 +2,8 @@
  * A stored tree as Apache ZooKeeper's snapshot stream, read in slices from a view or a checkpoint. Nodes come in order of depth, so each
  * follows its parent. The live tree is not involved, and any number of images may be open.
  */
-import type { JuteWriter, Zxid } from '@quorate/protocol'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { outcomeHeadBytes } from '../outcomes/outcome-rings.ts'
 import type { OutcomeImage } from '../outcomes/outcome-walk.ts'
 import type { DigestHalves, SnapshotImage } from '../snapshot/snapshot-image.ts'

@@ -1,5 +1,5 @@
 /** Reads all nodes of a store in the order and the encoding of a snapshot. */
-import type { JuteWriter } from '@quorate/protocol'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { KeyKind, kindRange } from './format/keys.ts'
 import { decodeNode, type NodeRecord, persistedStatLength, readData } from './format/node-record.ts'
 import { scanAll } from './ports/key-order.ts'

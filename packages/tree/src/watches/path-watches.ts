@@ -9,7 +9,8 @@
  * 5. A path's `recursiveCount` is the number of its recursive watches, and the table's is the sum over all paths.
  * 6. The watches of a closed holder only wait to be swept. They do not fire, and no count or list shows them.
  */
-import { assertInvariant, slash } from '@quorate/protocol'
+import { slash } from '@quorate/protocol/client/path'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { absent } from '../store/node-store.ts'
 import { extendHash, finishHash, hashStart, pathHash } from '../store/path-hash.ts'
 import { HashIndex } from '../store/path-index.ts'

@@ -14,7 +14,8 @@
  *    that is removed during a step may still be notified of it.
  * 5. The watchers of one path are notified in registration order, after those of its ancestors, from the root down.
  */
-import { EventType, WatcherType, type Zxid } from '@quorate/protocol'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Reclamation } from '../store/reclaimer.ts'
 import { PathWatches, WatchMode } from './path-watches.ts'
 

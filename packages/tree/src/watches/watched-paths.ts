@@ -2,7 +2,7 @@
  * The paths of a table of watches, each stored once, outside the JavaScript heap. A path is identified by the ref of its block, which
  * holds the fields of {@link PathField} and then its bytes.
  */
-import { purePlatform } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import { ByteSlab } from '../store/byte-slab.ts'
 import { absent } from '../store/node-store.ts'
 import { keepPathHash } from '../store/path-hash.ts'

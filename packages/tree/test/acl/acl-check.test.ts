@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { type Acl, openAcl, Perms } from '@quorate/protocol'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import * as fc from 'fast-check'
 import { fixAcl, isAllowed, maskDigests, openPermsOf } from '../../src/acl/acl-check.ts'
 import { type Identity, ipIdentity, superIdentity } from '../../src/acl/identity.ts'

@@ -1,16 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import {
-  type Acl,
-  aclList,
-  encode,
-  JuteError,
-  JuteReader,
-  JuteWriter,
-  openAcl,
-  Perms,
-  readAcl,
-} from '@quorate/protocol'
+import { type Acl, aclList, openAcl, Perms, readAcl } from '@quorate/protocol/client/acl'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import * as fc from 'fast-check'
 import { AclTable, openAclId } from '../../src/acl/acl-table.ts'
 

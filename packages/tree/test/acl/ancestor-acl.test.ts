@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { openAcl, Perms, utf8Encode } from '@quorate/protocol'
+import { openAcl, Perms } from '@quorate/protocol/client/acl'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import { ancestorRequestOf, copyAcl } from '../../src/acl/ancestor-acl.ts'
 

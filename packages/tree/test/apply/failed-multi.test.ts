@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  decode,
-  encode,
-  ErrorCode,
-  multiResponse,
-  OpCode,
-  type SessionId,
-  txn,
-} from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { freshTree } from '../tree-fixture.ts'
 
 test('a failed multi keeps its results after Apache ZooKeeper has relabelled its operations', () => {

@@ -4,19 +4,17 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type Acl,
-  ErrorCode,
-  type Id,
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  Perms,
-  purePlatform,
-  readAcl,
-  utf8Encode,
-} from '@quorate/protocol'
-import { MemoryStoreDirectory, StoreBuilder, Tree, type TreeLoader } from '@quorate/tree'
+import { type Acl, type Id, Perms, readAcl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { TreeLoader } from '../../src/snapshot/snapshot-image.ts'
+import { StoreBuilder } from '../../src/stored/build/store-builder.ts'
+import { MemoryStoreDirectory } from '../../src/stored/ports/memory-store-directory.ts'
+import { Tree } from '../../src/tree.ts'
 import * as fc from 'fast-check'
 import { parseImage } from '../image-parser.ts'
 import {

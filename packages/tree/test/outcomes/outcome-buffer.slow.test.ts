@@ -1,7 +1,7 @@
 /** Outcomes are buffered before they move to their sessions. No query may see a difference. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteWriter } from '@quorate/protocol'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import * as fc from 'fast-check'
 import { OutcomeTable } from '../../src/outcomes/outcome-table.ts'
 import { entriesOf, readEntries } from './outcome-entries.ts'

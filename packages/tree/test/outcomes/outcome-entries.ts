@@ -1,6 +1,8 @@
 /** Reads what an image of outcomes holds. */
-import { JuteReader, JuteWriter } from '@quorate/protocol'
-import type { KeptOutcome, OutcomeImage, OutcomeTable } from '@quorate/tree'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { KeptOutcome, OutcomeTable } from '../../src/outcomes/outcome-table.ts'
+import type { OutcomeImage } from '../../src/outcomes/outcome-walk.ts'
 
 /** All that is left of the image, in slices of any length. */
 export function readEntries(image: OutcomeImage, sliceBytes = 1_000): KeptOutcome[] {

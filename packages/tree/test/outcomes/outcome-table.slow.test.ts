@@ -1,17 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import {
-  encode,
-  ErrorCode,
-  makeZxid,
-  OpCode,
-  purePlatform,
-  type SessionId,
-  sessionIdHigh,
-  sessionIdLow,
-  txn,
-} from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol/txn/zxid'
+import { Tree } from '../../src/tree.ts'
 import * as fc from 'fast-check'
 import {
   outcomeAgeSeconds,

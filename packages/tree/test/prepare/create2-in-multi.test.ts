@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteReader, multiResponse, OpCode, utf8Encode } from '@quorate/protocol'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { decodeTxn, findNode, freshTree, Leader } from '../tree-fixture.ts'
 import { openList } from '../tree-steps.ts'
 

@@ -1,7 +1,10 @@
 /** The time to prepare a request does not depend on how many others are in flight. */
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { ErrorCode, OpCode, openAcl, utf8Encode } from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { PendingChanges } from '../../src/prepare/pending-changes.ts'
 import type { NaiveContext, NaiveOp } from '../naive-tree.ts'
 import { Leader } from '../tree-fixture.ts'

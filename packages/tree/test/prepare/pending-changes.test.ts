@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type Acl,
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  Perms,
-  purePlatform,
-  utf8Encode,
-} from '@quorate/protocol'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { PendingChanges } from '../../src/prepare/pending-changes.ts'
 import { TreeState } from '../../src/store/tree-state.ts'
 import { parseImage } from '../image-parser.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, OpCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { agentIdentity, type Identity, superIdentity } from '../../src/acl/identity.ts'
 import { freshTree, Leader } from '../tree-fixture.ts'
 import { openList } from '../tree-steps.ts'

@@ -1,15 +1,12 @@
 /** Quotas by way of the tree: what is used is counted on every server alike, and hard limits count proposals in flight. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  ErrorCode,
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  utf8Decode,
-  utf8Encode,
-} from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { Tree } from '../../src/tree.ts'
 import * as fc from 'fast-check'
 import { parseImage } from '../image-parser.ts'
 import { assertSameTree, emptyTree, findNode, freshTree, Leader, picture } from '../tree-fixture.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { utf8Decode, utf8Encode } from '@quorate/protocol'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import { parseQuotaText } from '../../src/quota/quota-text.ts'
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { SessionEnds } from '../../src/sessions/session-ends.ts'
 
 const idOf = (number: number): SessionId => BigInt(number) as SessionId

@@ -1,20 +1,17 @@
 /** An image is the tree as it was when it was opened, whatever happens while it is written. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type Acl,
-  encode,
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  Perms,
-  purePlatform,
-  type SessionId,
-  txn,
-  type TxnBody,
-  utf8Encode,
-} from '@quorate/protocol'
-import { type SnapshotImage, Tree } from '@quorate/tree'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { SnapshotImage } from '../../src/snapshot/snapshot-image.ts'
+import { Tree } from '../../src/tree.ts'
 import * as fc from 'fast-check'
 import { parseImage } from '../image-parser.ts'
 import {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { utf8Encode } from '@quorate/protocol'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
-import { absent } from '@quorate/tree'
+import { absent } from '../../src/store/node-store.ts'
 import { emptyTree } from '../tree-fixture.ts'
 
 function load(paths: readonly string[]) {

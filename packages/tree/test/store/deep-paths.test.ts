@@ -1,7 +1,7 @@
 /** The tables beside the tree take linear time for a path whose ancestors all have entries. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { utf8Encode } from '@quorate/protocol'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { QuotaTable } from '../../src/quota/quota.ts'
 import { WatchTable } from '../../src/watches/watch-table.ts'
 

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decode, purePlatform, stat, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { stat } from '@quorate/protocol/client/stat'
+import { decode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import { absent, IntField, LongField, NodeStore, rootNode } from '../../src/store/node-store.ts'
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { purePlatform, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { absent } from '../../src/store/node-store.ts'
 import { OrderedChildLists, OrderedNodeStore } from '../../src/store/ordered-children.ts'
 

@@ -1,10 +1,10 @@
 // Runs in a process of its own, because the first store fixes the seed.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform, utf8Encode } from '@quorate/protocol'
-import { seedPathHash } from '@quorate/tree'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { pathHash, seedPathHash } from '../../src/store/path-hash.ts'
 import { NodeStore } from '../../src/store/node-store.ts'
-import { pathHash } from '../../src/store/path-hash.ts'
 
 function hashOf(path: string): number {
   const bytes = utf8Encode(path)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { utf8Decode, utf8Encode } from '@quorate/protocol'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import { PathIndex } from '../../src/store/path-index.ts'
 

@@ -2,35 +2,28 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import {
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  purePlatform,
-  utf8Decode,
-  utf8Encode,
-} from '@quorate/protocol'
-import {
-  type KeyValueStore,
-  MemoryStoreDirectory,
-  type OutcomeImage,
-  readStoredTree,
-  readTreeRecord,
-  scanAll,
-  SnapshotCheck,
-  type SnapshotImage,
-  StoreBuilder,
-  StoredImage,
-  type Tree,
-  type TreeLoader,
-  WriteBatch,
-} from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { OutcomeImage } from '../../src/outcomes/outcome-walk.ts'
+import { SnapshotCheck } from '../../src/snapshot/snapshot-check.ts'
+import type { SnapshotImage, TreeLoader } from '../../src/snapshot/snapshot-image.ts'
+import { StoreBuilder } from '../../src/stored/build/store-builder.ts'
+import { readTreeRecord, treeRecordKey } from '../../src/stored/format/tree-record.ts'
+import { scanAll } from '../../src/stored/ports/key-order.ts'
+import type { KeyValueStore } from '../../src/stored/ports/key-value-store.ts'
+import { MemoryStoreDirectory } from '../../src/stored/ports/memory-store-directory.ts'
+import { WriteBatch } from '../../src/stored/ports/write-batch.ts'
+import { readStoredTree } from '../../src/stored/read-stored-tree.ts'
+import { StoredImage } from '../../src/stored/stored-image.ts'
+import type { Tree } from '../../src/tree.ts'
 import * as fc from 'fast-check'
 import { readNode } from '../../src/stored/format/node-record.ts'
 import { outcomesIn } from '../../src/stored/format/outcome-records.ts'
 import { decodeOwned, ownedRange } from '../../src/stored/format/owner-index.ts'
 import { readSessions } from '../../src/stored/format/session-records.ts'
-import { treeRecordKey } from '../../src/stored/format/tree-record.ts'
 import { parseImage } from '../image-parser.ts'
 import {
   assertSameTree,

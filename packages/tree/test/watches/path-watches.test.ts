@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { utf8Decode, utf8Encode } from '@quorate/protocol'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import { pathHash } from '../../src/store/path-hash.ts'
 import { PathWatches, WatchMode } from '../../src/watches/path-watches.ts'

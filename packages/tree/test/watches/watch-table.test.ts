@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { EventType, utf8Decode, utf8Encode, WatcherType, type Zxid } from '@quorate/protocol'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import * as fc from 'fast-check'
 import { type Watcher, WatchTable } from '../../src/watches/watch-table.ts'
 

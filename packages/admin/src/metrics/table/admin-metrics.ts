@@ -1,6 +1,8 @@
 /** The metrics that the admin server measures itself, or that it also reports while there is no server to ask. */
-import { gauge, secondsOf } from '@quorate/replica/internal'
-import { buildVersion, dataStates, historyReportOf } from '@quorate/server/internal'
+import { gauge, secondsOf } from '@quorate/replica/monitoring/metric-set'
+import { dataStates } from '@quorate/server/monitoring/data-problems'
+import { buildVersion } from '@quorate/server/monitoring/server-version'
+import { historyReportOf } from '@quorate/server/monitoring/two-histories'
 import type { Metric } from '../metric.ts'
 import type { Reading } from '../reading.ts'
 

@@ -4,8 +4,10 @@ import type {
   MetricDeclaration,
   MetricValue,
   Totals,
-} from '@quorate/replica/internal'
-import { coreMetrics, featureMetrics, viewMetrics } from '@quorate/server/internal'
+} from '@quorate/replica/monitoring/metric-set'
+import { featureMetrics } from '@quorate/server/features/index'
+import { viewMetrics } from '@quorate/server/four-letter-words/view-metrics'
+import { coreMetrics } from '@quorate/server/monitoring/core-metrics'
 import type { Metric } from '../metric.ts'
 import type { Reading } from '../reading.ts'
 

@@ -1,5 +1,5 @@
 /** Every exported metric, in the sections of docs/reference/metrics.md. A metric is declared where it is measured, not here. */
-import { leaderMetrics } from '@quorate/server/internal'
+import { leaderMetrics } from '@quorate/server/four-letter-words/view-metrics'
 import type { Metric, MetricGroup } from '../metric.ts'
 import { adminMetrics } from './admin-metrics.ts'
 import { declaredMetrics, isFromZooKeeper } from './declared-metrics.ts'

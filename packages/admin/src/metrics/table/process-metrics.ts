@@ -1,7 +1,7 @@
 /** Metrics of the Node.js process. */
 import { getHeapStatistics } from 'node:v8'
-import { ifReadable } from '@quorate/protocol/internal'
-import { counter, gauge, secondsOf } from '@quorate/replica/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { counter, gauge, secondsOf } from '@quorate/replica/monitoring/metric-set'
 import type { Metric } from '../metric.ts'
 
 export const processMetrics: readonly Metric[] = [

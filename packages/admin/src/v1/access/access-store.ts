@@ -2,21 +2,21 @@
  * Finds the clients that an administrator's change affects, stores and records the change, and waits until it has taken effect. Nothing
  * fails once the change is stored.
  */
-import { shellWord } from '@quorate/log/internal'
+import { shellWord } from '@quorate/log/tools/printable-text'
 import {
   accessPath,
   type AccessRules,
-  auditUsersOf,
   formatAccess,
   type HistoryCut,
   noRules,
   parseAccess,
-  patchOf,
-  type Refusal,
   withoutEndedKeys,
-  withStarts,
-} from '@quorate/replica/internal'
-import { historyCutOf } from '@quorate/server/internal'
+} from '@quorate/replica/access/access-rules'
+import { patchOf } from '@quorate/replica/access/change-effect'
+import { withStarts } from '@quorate/replica/access/grant-starts'
+import type { Refusal } from '@quorate/replica/access/refusals'
+import { usersOf as auditUsersOf } from '@quorate/replica/audit/auditor'
+import { historyCutOf } from '@quorate/server/monitoring/history-cut'
 import type { FastifyRequest } from 'fastify'
 import { authenticate } from '../../access/access.ts'
 import type { AdminContext } from '../../admin-context.ts'

@@ -5,8 +5,9 @@
  * Addresses, certificates and the principals of a Kerberos service often name one host each. Those that contend in one place count as
  * one application, unless each also writes a subtree of its own.
  */
-import { isAtOrBelow, parentOf, prefixesOf } from '@quorate/protocol/internal'
-import { type Grant, lastingPathOf } from '@quorate/replica/internal'
+import { isAtOrBelow, parentOf, prefixesOf } from '@quorate/protocol/client/path-relations'
+import type { Grant } from '@quorate/replica/access/access-rules'
+import { lastingPathOf } from '@quorate/replica/access/change-effect'
 import type { GrantKey } from '../contract/access.ts'
 
 export interface Contender extends GrantKey {

@@ -1,7 +1,7 @@
 /** Merges the refusals of all members. */
-import type { Refusal, RefusalReport } from '@quorate/replica/internal'
-import type { ServerOperations } from '@quorate/server'
-import { boundedRefusals } from '@quorate/server/internal'
+import type { Refusal, RefusalReport } from '@quorate/replica/access/refusals'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import { boundedRefusals } from '@quorate/server/features/diagnosis/access-reports'
 import { askMember } from '../ensemble/ask-member.ts'
 import { memberIdsOf } from '../ensemble/member-poll.ts'
 

@@ -1,5 +1,5 @@
 /** A member that cannot enforce grants would be a way around them, so all members are asked before the mode becomes `enforce` (ADR 61). */
-import type { NoAnswer } from '@quorate/server/internal'
+import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
 import type { AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
 import { askMember } from '../ensemble/ask-member.ts'

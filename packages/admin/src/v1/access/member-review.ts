@@ -1,8 +1,8 @@
 /** Waits until the members have checked their connections against the rules that this server has applied. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { SessionId } from '@quorate/protocol'
-import type { ServerOperations } from '@quorate/server'
-import { subjectHashOf } from '@quorate/server/internal'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import { subjectHashOf } from '@quorate/server/features/diagnosis/access-reports'
 import { askMember } from '../ensemble/ask-member.ts'
 import { memberIdsOf, silenceOf } from '../ensemble/member-poll.ts'
 

@@ -1,6 +1,6 @@
 /** Asks every member which ways around the grants it leaves open. */
-import type { ServerOperations } from '@quorate/server'
-import { listRisks, type OpenRisk } from '@quorate/server/internal'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import { listRisks, type OpenRisk } from '@quorate/server/monitoring/open-risks'
 import { askMember } from '../ensemble/ask-member.ts'
 import { memberIdsOf, silenceOf } from '../ensemble/member-poll.ts'
 

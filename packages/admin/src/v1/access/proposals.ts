@@ -5,15 +5,10 @@
  * 2. Paths are merged only within a subtree that no other application uses or is granted, and never into the root.
  * 3. A proposal for the root replaces no other, so an administrator can leave it out.
  */
-import { ancestorsOf, isAtOrBelow, prefixesOf } from '@quorate/protocol/internal'
-import {
-  type AccessRules,
-  type Grant,
-  type HeldKind,
-  isUserName,
-  lastingPathOf,
-  type Refusal,
-} from '@quorate/replica/internal'
+import { ancestorsOf, isAtOrBelow, prefixesOf } from '@quorate/protocol/client/path-relations'
+import { type AccessRules, type Grant, isUserName } from '@quorate/replica/access/access-rules'
+import { type HeldKind, lastingPathOf } from '@quorate/replica/access/change-effect'
+import type { Refusal } from '@quorate/replica/access/refusals'
 import type { GrantKey, GrantProposal } from '../contract/access.ts'
 import { applicationSubtrees, type Contender } from './application-subtrees.ts'
 

@@ -1,6 +1,6 @@
 /** Checks a revocation against the sessions that the members know. */
-import type { SessionId } from '@quorate/protocol'
-import type { Grant } from '@quorate/replica/internal'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Grant } from '@quorate/replica/access/access-rules'
 import type { Survey } from './survey.ts'
 
 const suggestionsMax = 5

@@ -1,12 +1,12 @@
 /** The changes that an administrator can make to the rules. Each may run several times, and its result is validated when it is stored. */
-import { isAtOrBelow } from '@quorate/protocol/internal'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
 import {
   accessCountsMax,
   type AccessRules,
   type Grant,
   type Password,
   type User,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/access/access-rules'
 import { HttpError } from '../../http-error.ts'
 import type { GrantKey } from '../contract/access.ts'
 import { spellingWarning } from '../traffic/subject-check.ts'

@@ -1,8 +1,8 @@
 /** An application may create the parents of its subtree, and a private ACL on a shared one would lock the others out. */
 import { openAcl } from '@quorate/client'
-import { unless } from '@quorate/client/internal-core'
-import { ancestorsOf, isAtOrBelow } from '@quorate/protocol/internal'
-import type { Grant } from '@quorate/replica/internal'
+import { unless } from '@quorate/client/zookeeper-error'
+import { ancestorsOf, isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import type { Grant } from '@quorate/replica/access/access-rules'
 import type { UserClient } from '../users/user-client.ts'
 
 /** The nodes above both this write grant and one of another subject, from the top down. An application creates its own subtree itself. */

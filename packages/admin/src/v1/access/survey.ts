@@ -1,8 +1,9 @@
 /** Asks every member which of its sessions a change would affect. The report, dry runs and real changes all use this. */
-import { formatSessionId, type SessionId } from '@quorate/protocol'
-import type { HeldKind, Refusal, RulesPatch } from '@quorate/replica/internal'
-import type { ServerOperations } from '@quorate/server'
-import type { SurveyedSession } from '@quorate/server/internal'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { HeldKind, RulesPatch } from '@quorate/replica/access/change-effect'
+import type { Refusal } from '@quorate/replica/access/refusals'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import type { SurveyedSession } from '@quorate/server/features/diagnosis/access-survey'
 import type { AccessImpact, AffectedClient } from '../contract/access.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 import { memberIdsOf, silenceOf } from '../ensemble/member-poll.ts'

@@ -1,7 +1,7 @@
 /** Sends a change stream as server-sent events. It takes the next page only when the reader has taken the last one. */
 import { StringDecoder } from 'node:string_decoder'
 import type { StreamedChange } from '@quorate/client'
-import { changeFields, isText } from '@quorate/client/internal'
+import { changeFields, isText } from '@quorate/client/node/json-fields'
 import type { ChangesQuery } from '../contract/changes.ts'
 import type { EventStream } from '../event-stream.ts'
 import { bufferOf } from '../tree/node-json.ts'

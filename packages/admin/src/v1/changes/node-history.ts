@@ -1,5 +1,5 @@
 /** A page of a node's history in its JSON form. */
-import { hex } from '@quorate/client/internal'
+import { hex } from '@quorate/client/node/json-fields'
 import type { HistoryQuery, NodeHistory } from '../contract/changes.ts'
 import { statJson, valueJson } from '../tree/node-json.ts'
 import type { UserClient } from '../users/user-client.ts'

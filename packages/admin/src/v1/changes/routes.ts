@@ -1,5 +1,5 @@
 /** The change stream and the history of a node. Both run in the ZooKeeper session of their user. */
-import { hasCode } from '@quorate/client/internal-core'
+import { hasCode } from '@quorate/client/zookeeper-error'
 import type { FastifyRequest } from 'fastify'
 import { requirePastAccess, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'

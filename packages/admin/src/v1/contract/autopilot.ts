@@ -1,6 +1,6 @@
 /** `GET /v1/autopilot`, and the answer to the word `auto`. States and actions are strings, since a later release may add some. */
 import { z } from 'zod'
-import { parseJson } from '@quorate/protocol/internal'
+import { parseJson } from '@quorate/protocol/platform/json'
 
 /** The range of a JavaScript date. */
 const timeMsMax = 8.64e15

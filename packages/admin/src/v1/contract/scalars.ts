@@ -1,5 +1,5 @@
 /** The values that several resources of the JSON API share. */
-import { pathProblem } from '@quorate/protocol'
+import { pathProblem } from '@quorate/protocol/client/path'
 import { z } from 'zod'
 
 /** A 64-bit number does not fit in a JSON number, so it is a string. */

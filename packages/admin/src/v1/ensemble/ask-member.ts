@@ -1,6 +1,7 @@
 /** Asks a member a question, and checks its answer. An answer that this release cannot read counts as `unsupported`. */
-import type { ServerOperations } from '@quorate/server'
-import type { MemberQuestion, NoAnswer } from '@quorate/server/internal'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
+import type { MemberQuestion } from '@quorate/server/features/diagnosis/member-reports'
 import { z } from 'zod'
 import { accessRefusalSchema, affectedClientSchema } from '../contract/access.ts'
 import { memberRoleSchema } from '../contract/ensemble.ts'

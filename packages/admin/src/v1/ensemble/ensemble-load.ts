@@ -1,6 +1,8 @@
 /** Adds up the recent load of all members. The samples of the others are moved onto this server's clock, so clocks may differ. */
-import type { Member, ServerOperations } from '@quorate/server'
-import { loadIntervalMs, type NoAnswer } from '@quorate/server/internal'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
+import { loadIntervalMs } from '@quorate/server/features/diagnosis/load-samples'
 import type { MemberLoad, Series, SeriesSample } from '../contract/series.ts'
 import { askMember } from './ask-member.ts'
 import { isUnreachable, memberIdsOf, MemberPoll } from './member-poll.ts'

@@ -1,14 +1,13 @@
 /** Combines what this server knows of the members with the results of probes. Its own knowledge comes first. */
-import { formatHostPort, formatZxid, type Zxid } from '@quorate/protocol'
-import { type ServerOperations, zxidLag } from '@quorate/server'
-import {
-  describeDataProblem,
-  describeRepairs,
-  historyReportOf,
-  isStorageCode,
-  shownAddressOf,
-  weakPointsOf,
-} from '@quorate/server/internal'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { zxidLag } from '@quorate/server/four-letter-words/probe-member'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
+import { weakPointsOf } from '@quorate/consensus/quorum/weak-points'
+import { isStorageCode } from '@quorate/server/four-letter-words/answer'
+import { describeDataProblem, describeRepairs } from '@quorate/server/monitoring/data-problems'
+import { historyReportOf } from '@quorate/server/monitoring/two-histories'
 import type { AdminContext } from '../../admin-context.ts'
 import type { Ensemble, EnsembleMember } from '../contract/ensemble.ts'
 import { memberIdsOf } from './member-poll.ts'

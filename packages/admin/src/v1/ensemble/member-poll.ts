@@ -1,6 +1,7 @@
 /** Asks the other members for something, only while somebody is asking this server. Each member has at most one question in flight. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Member, ServerOperations } from '@quorate/server'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { ServerOperations } from '@quorate/server/server-operations'
 
 interface Polling<Result> {
   startedAtMs: number

@@ -1,17 +1,18 @@
 /** Asks the other members for their state with `srvr`, which Apache ZooKeeper answers too. */
 import type { ConnectionOptions } from 'node:tls'
-import type { HostPort, Zxid } from '@quorate/protocol'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { readTlsClientOptions } from '@quorate/security/tls/client-options'
+import type { ObservedRole } from '@quorate/server/features/diagnosis/role-periods'
 import {
   askWord,
-  type Member,
-  type ObservedRole,
   parseSrvr,
   probeMember,
-  readTlsClientOptions,
-  type ServerConfig,
-  type ServerOperations,
   type ServingMember,
-} from '@quorate/server'
+} from '@quorate/server/four-letter-words/probe-member'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import { askMember } from './ask-member.ts'
 import { MemberPoll } from './member-poll.ts'
 

@@ -1,6 +1,9 @@
 /** `/v1/ensemble`, `/v1/timeline`, `/v1/series` and `/v1/autopilot`. They answer without a quorum. */
-import { autopilotReport, type Member, type ServerOperations } from '@quorate/server'
-import { loadIntervalMs, type MemberReach, undoReachOf } from '@quorate/server/internal'
+import type { Member } from '@quorate/consensus/quorum/member'
+import { autopilotReport } from '@quorate/server/four-letter-words/autopilot-word'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import { loadIntervalMs } from '@quorate/server/features/diagnosis/load-samples'
+import { type MemberReach, undoReachOf } from '@quorate/server/monitoring/undo-reach'
 import { maySeePast, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { type Autopilot, autopilotSchema, parseAutopilot } from '../contract/autopilot.ts'

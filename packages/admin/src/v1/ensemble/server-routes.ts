@@ -1,6 +1,6 @@
 /** `/v1/servers`. It answers without a quorum. */
-import type { ServerOperations } from '@quorate/server'
-import type { NoAnswer } from '@quorate/server/internal'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
 import { requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { type ServerEntry, type ServerProfile, serversSchema } from '../contract/servers.ts'

@@ -2,7 +2,7 @@
 import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
 import { nodeWorld, type Transport, ZooKeeperError } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 export interface JobSession {
   readonly digest: string | undefined

@@ -6,7 +6,7 @@
 import { on } from 'node:events'
 import { finished } from 'node:stream'
 import { MessagePort, Worker } from 'node:worker_threads'
-import { processMemory } from '@quorate/server/internal'
+import { processMemory } from '@quorate/server/memory/process-memory'
 import type { FastifyReply } from 'fastify'
 import { type Credentials, requireUser } from '../../access/access.ts'
 import type { AdminContext } from '../../admin-context.ts'

@@ -1,5 +1,5 @@
 /** `/v1/backups`. Any member answers for the whole ensemble. */
-import { formatZxid } from '@quorate/protocol'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
 import {

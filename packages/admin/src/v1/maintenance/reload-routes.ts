@@ -1,12 +1,9 @@
 /** `/v1/reload`. Any member passes the request on to the others, through their quorum ports. It needs no quorum. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { auditUsersOf } from '@quorate/replica/internal'
-import {
-  failedReload,
-  type NoAnswer,
-  type ReloadOutcome,
-  shownAddressOf,
-} from '@quorate/server/internal'
+import { usersOf as auditUsersOf } from '@quorate/replica/audit/auditor'
+import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
+import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
+import { failedReload, type ReloadOutcome } from '@quorate/server/lifecycle/config-reloader'
 import { authenticate } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { reloadOutcomeSchema, reloadSchema } from '../contract/maintenance.ts'

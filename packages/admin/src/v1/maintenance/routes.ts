@@ -1,6 +1,10 @@
 /** `/v1/leader/transfer` and `/v1/drain`. Any member accepts a transfer, and a drain concerns the server that answers. */
-import { type Maintenance, MaintenanceError, type MaintenanceErrorCode } from '@quorate/server'
-import { shownAddressOf } from '@quorate/server/internal'
+import type { Maintenance } from '@quorate/server/features/maintenance/maintenance'
+import {
+  MaintenanceError,
+  type MaintenanceErrorCode,
+} from '@quorate/server/features/maintenance/maintenance-error'
+import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
 import type { FastifyRequest } from 'fastify'
 import { z } from 'zod'
 import { authenticate } from '../../access/access.ts'

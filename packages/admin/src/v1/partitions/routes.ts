@@ -1,6 +1,6 @@
 /** `/v1/partitions`. Every request runs in the ZooKeeper session of its user, so the ACL of `/` applies. */
-import { hasCode } from '@quorate/client/internal-core'
-import type { AdminCall, AdminReply } from '@quorate/partition'
+import { hasCode } from '@quorate/client/zookeeper-error'
+import type { AdminCall, AdminReply } from '@quorate/partition/admin/admin-messages'
 import type { FastifyRequest } from 'fastify'
 import { requireAdministrator } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'

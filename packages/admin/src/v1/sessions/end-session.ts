@@ -3,8 +3,8 @@
  * the leader last, so that each one knows the cause when the session ends.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { formatSessionId, type SessionId } from '@quorate/protocol'
-import type { ServerOperations } from '@quorate/server'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import { HttpError } from '../../http-error.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'

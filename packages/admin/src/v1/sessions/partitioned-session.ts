@@ -1,8 +1,9 @@
 /** Completes the view of a session on a partitioned server, whose root group has only a part of its ephemeral nodes and watches. */
 import { childPath } from '@quorate/client'
-import { unless } from '@quorate/client/internal-core'
-import { formatSessionId, pathProblem, type SessionId } from '@quorate/protocol'
-import type { ServerOperations } from '@quorate/server'
+import { unless } from '@quorate/client/zookeeper-error'
+import { pathProblem } from '@quorate/protocol/client/path'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import type { Session, SessionWatch } from '../contract/sessions.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { bounded } from './session-paths.ts'

@@ -1,5 +1,5 @@
 /** `/v1/sessions` and `/v1/sessions/{id}`. */
-import { formatSessionId, type SessionId } from '@quorate/protocol'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { FastifyRequest } from 'fastify'
 import { mayUseWord, requirePastAccess, requireUser } from '../../access/access.ts'
 import { isGranted } from '../../access/grants.ts'

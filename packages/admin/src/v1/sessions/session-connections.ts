@@ -1,7 +1,7 @@
 /** Asks all members which sessions are connected to them. */
-import type { SessionId } from '@quorate/protocol'
-import type { ServerOperations } from '@quorate/server'
-import type { ConnectedSession } from '@quorate/server/internal'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ConnectedSession } from '@quorate/server/features/diagnosis/member-reports'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
 

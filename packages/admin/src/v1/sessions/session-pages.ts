@@ -1,7 +1,8 @@
 /** One page of the live or the ended sessions. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { formatSessionId, type SessionId } from '@quorate/protocol'
-import type { ServerDiagnosis, ServerOperations } from '@quorate/server'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import type { Session, SessionPage } from '../contract/sessions.ts'
 import { connectionsAfter } from './session-connections.ts'
 import type { SessionFilter } from './session-search.ts'

@@ -1,7 +1,10 @@
 /** Lists the ephemeral nodes and watches of a session, as far as the user may see them. */
-import { Perms, type SessionId } from '@quorate/protocol'
-import type { ServerReplica } from '@quorate/replica'
-import { absent, isAllowed, rootNode, type Tree } from '@quorate/tree'
+import { Perms } from '@quorate/protocol/client/acl'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { absent, rootNode } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { FastifyRequest } from 'fastify'
 import { mayUseWord, requireUser } from '../../access/access.ts'
 import type { AdminContext } from '../../admin-context.ts'

@@ -1,5 +1,5 @@
 /** Turns the text of a search into a test of sessions. It finds only what the user may see. */
-import { pathProblem } from '@quorate/protocol'
+import { pathProblem } from '@quorate/protocol/client/path'
 import type { FastifyRequest } from 'fastify'
 import { requireGrants, requireUser } from '../../access/access.ts'
 import type { Session } from '../contract/sessions.ts'

@@ -1,11 +1,9 @@
 /** Live and ended sessions, in the form of the API. */
-import { formatSessionId, type SessionId } from '@quorate/protocol'
-import {
-  type EndedSession,
-  lastContactOf,
-  type ServerDiagnosis,
-  type ServerOperations,
-} from '@quorate/server'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
+import { lastContactOf } from '@quorate/server/features/diagnosis/session-cause'
+import type { EndedSession } from '@quorate/server/features/diagnosis/session-records'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import type { Session } from '../contract/sessions.ts'
 import { electionView, stallView } from '../timeline/timeline-view.ts'
 import { wallTimeOf } from '../timeline/wall-time.ts'

@@ -1,8 +1,7 @@
 /** `/v1/export` and `/v1/import`. A copy is an export and an import. */
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
-import { printableJson } from '@quorate/log'
-import { shellWord } from '@quorate/log/internal'
-import { entryScript } from '@quorate/protocol/internal'
+import { printableJson, shellWord } from '@quorate/log/tools/printable-text'
+import { entryScript } from '@quorate/protocol/platform/entry-point'
 import type { FastifyReply } from 'fastify'
 import { requireGrants, requireUser, requireWritable } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'

@@ -3,16 +3,13 @@ import { gunzipSync } from 'node:zlib'
 import { ZooKeeperError } from '@quorate/client'
 import type { ZooKeeper } from '@quorate/client/core'
 import { noProgress, type Reporter } from '@quorate/data-tools/reporting'
-import {
-  ExportContent,
-  exportSubtree,
-  invalidFile,
-  previewImport,
-  SubtreeError,
-  SubtreeImport,
-} from '@quorate/data-tools/subtree'
-import { nodeExists } from '@quorate/data-tools/undo'
-import { parentOf } from '@quorate/protocol/internal'
+import { ExportContent, invalidFile } from '@quorate/data-tools/subtree/export-content'
+import { exportSubtree } from '@quorate/data-tools/subtree/export-subtree'
+import { previewImport } from '@quorate/data-tools/subtree/import-preview'
+import { SubtreeError } from '@quorate/data-tools/subtree/subtree-error'
+import { SubtreeImport } from '@quorate/data-tools/subtree/subtree-import'
+import { nodeExists } from '@quorate/data-tools/undo/node-states'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 import type { ExportQuery, Import, ImportQuery } from '../contract/subtree.ts'
 import { type JobSession, serveJob } from '../jobs/job-session.ts'
 import { listOf } from '../jobs/node-list.ts'

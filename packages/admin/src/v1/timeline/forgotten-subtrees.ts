@@ -1,7 +1,10 @@
 /** Turns the stored list of forgotten paths into events. A user sees only as much of a path as it can find and read now. */
-import { formatZxid, Perms } from '@quorate/protocol'
-import { Right, singleZxidOf } from '@quorate/replica/internal'
-import { absent, isAllowed } from '@quorate/tree'
+import { Perms } from '@quorate/protocol/client/acl'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import { singleZxidOf } from '@quorate/replica/access/forgotten-paths'
+import { Right } from '@quorate/replica/access/grant-tree'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { absent } from '@quorate/tree/store/node-store'
 import type { Credentials } from '../../access/credentials.ts'
 import { isGranted } from '../../access/grants.ts'
 import type { AdminContext } from '../../admin-context.ts'

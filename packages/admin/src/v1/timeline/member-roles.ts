@@ -1,6 +1,7 @@
 /** Fills the gaps in this server's record of roles from the records of the other members. Only a leader sees every member all the time. */
-import type { Member, ServerOperations } from '@quorate/server'
-import type { RolePeriod } from '@quorate/server/internal'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import type { RolePeriod } from '@quorate/server/features/diagnosis/role-periods'
 import { askMember } from '../ensemble/ask-member.ts'
 import { MemberPoll } from '../ensemble/member-poll.ts'
 

@@ -1,7 +1,9 @@
 /** The server's record of events, in the form of the API. */
-import { formatZxid } from '@quorate/protocol'
-import type { ElectionEvent, Member, ServerDiagnosis, StallEvent } from '@quorate/server'
-import { shownAddressOf } from '@quorate/server/internal'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
+import type { ElectionEvent, StallEvent } from '@quorate/server/features/diagnosis/server-events'
+import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
 import type { Election, Stall, Timeline } from '../contract/timeline.ts'
 import type { MemberRoles } from './member-roles.ts'
 import { wallTimeOf } from './wall-time.ts'

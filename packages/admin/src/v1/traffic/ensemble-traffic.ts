@@ -1,15 +1,14 @@
 /** Merges the traffic reports of all members. Their windows differ, so each is converted to rates first. */
-import { formatSessionId, type SessionId } from '@quorate/protocol'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
+import { type Limit, limitName } from '@quorate/replica/admission/limits'
 import {
   addUsage,
   busiestPaths,
-  type Limit,
-  limitName,
   noUsage,
   type TrafficReport,
   type Usage,
-} from '@quorate/replica/internal'
-import type { ServerOperations } from '@quorate/server'
+} from '@quorate/replica/admission/traffic-report'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import type { LimitList, Traffic, TrafficQuery, TrafficRates } from '../contract/traffic.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, MemberPoll, memberIdsOf } from '../ensemble/member-poll.ts'

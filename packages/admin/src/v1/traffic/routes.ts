@@ -6,7 +6,7 @@ import {
   limitName,
   limitsPath,
   parseLimits,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/admission/limits'
 import { mayUseWord, requireUser } from '../../access/access.ts'
 import { isGranted } from '../../access/grants.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'

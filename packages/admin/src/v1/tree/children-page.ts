@@ -1,6 +1,6 @@
 /** One page of a node's children: each with its Stat, or only their names. */
 import { childPath } from '@quorate/client'
-import { firstIndex } from '@quorate/protocol/internal'
+import { firstIndex } from '@quorate/protocol/platform/binary-search'
 import {
   type ChildNames,
   childNamesPerPageMax,

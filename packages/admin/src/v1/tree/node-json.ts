@@ -1,7 +1,9 @@
 /** Converts values, Stats and ACLs to and from their JSON form. */
 import { isUtf8 } from 'node:buffer'
-import { unless } from '@quorate/client/internal-core'
-import { type Acl, formatZxid, Perms, type Stat } from '@quorate/protocol'
+import { unless } from '@quorate/client/zookeeper-error'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import type { Stat } from '@quorate/protocol/client/stat'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import {
   type AclEntry,
   type NodeState,

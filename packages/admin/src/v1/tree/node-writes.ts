@@ -1,6 +1,6 @@
 /** Changes that depend on the version of a node. */
 import { openAcl, type Stat } from '@quorate/client'
-import { hasCode } from '@quorate/client/internal-core'
+import { hasCode } from '@quorate/client/zookeeper-error'
 import type { z } from 'zod'
 import {
   type createNodeBodySchema,
@@ -57,7 +57,8 @@ export async function createNode(
     return await zk.createWithStat(path, value, { ...options, acl, ...(ttl && { ttl }) })
   if (ttl !== undefined || Object.values(options).includes(true))
     throw treeError('BAD_ARGUMENTS', '"version" goes only with "value" and "acl".', { path })
-  const { createAtVersion, olderLeader, withOlderLeader } = await import('@quorate/data-tools/undo')
+  const { createAtVersion, olderLeader, withOlderLeader } =
+    await import('@quorate/data-tools/undo/node-versions')
   const limits = { chroot: '', requestBytesMax }
   if ((await withOlderLeader(zk, [path], limits)).length > 0) {
     const message = `${path} cannot get version ${version}, because ${olderLeader}. Nothing was written. Upgrade the leader, or restore the node with version 0.`

@@ -1,5 +1,5 @@
 /** The tree's part of the JSON API. Every request runs in the ZooKeeper session of its user. */
-import { memoryBudgetOf } from '@quorate/server/internal'
+import { memoryBudgetOf } from '@quorate/server/memory/memory-budget'
 import type { FastifyRequest } from 'fastify'
 import { requireGrants, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'

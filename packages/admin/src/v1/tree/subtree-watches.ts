@@ -1,6 +1,6 @@
 /** Adds up the watches that all members hold in the subtrees of a path. Each member counts a few thousand per question. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import type { ServerOperations } from '@quorate/server'
+import type { ServerOperations } from '@quorate/server/server-operations'
 import type { TreeUsageQuery } from '../contract/tree-usage.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'

@@ -1,7 +1,7 @@
 /** Previews and undoes a delete, if the plan and the restored nodes fit in the memory budget. */
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
-import { shellWord } from '@quorate/log/internal'
-import { entryScript } from '@quorate/protocol/internal'
+import { shellWord } from '@quorate/log/tools/printable-text'
+import { entryScript } from '@quorate/protocol/platform/entry-point'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { requireGrants, requirePastAccess, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'

@@ -1,7 +1,9 @@
 /** The thread of one preview or undo. */
 import type { ZooKeeper } from '@quorate/client/core'
-import { prepareUndo, UndoError, type UndoRequest } from '@quorate/data-tools/undo'
-import { formatZxid } from '@quorate/protocol'
+import { prepareUndo } from '@quorate/data-tools/undo/prepare-undo'
+import { UndoError } from '@quorate/data-tools/undo/undo-error'
+import type { UndoRequest } from '@quorate/data-tools/undo/undo-request'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { Undo } from '../contract/undo.ts'
 import { type JobSession, serveJob } from '../jobs/job-session.ts'
 import { listOf } from '../jobs/node-list.ts'

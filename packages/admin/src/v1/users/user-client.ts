@@ -1,6 +1,6 @@
 /** A ZooKeeper client that reaches this server from inside the process, as one HTTP user. */
 import type { Transport } from '@quorate/client'
-import { realTimeWorld } from '@quorate/client/internal'
+import { realTimeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper } from '@quorate/client/core'
 import type { PresentedCredentials } from '../../access/credentials.ts'
 import type { AdminContext } from '../../admin-context.ts'

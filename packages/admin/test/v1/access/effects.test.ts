@@ -1,16 +1,11 @@
 /** What a member predicts from the patch of an edit. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import {
-  type AccessRules,
-  ChangeEffect,
-  type Holding,
-  noRules,
-  patchOf,
-  Principal,
-  Right,
-} from '@quorate/replica/internal'
-import type { Identity } from '@quorate/tree'
+import { Principal } from '@quorate/replica/access/access-policy'
+import { type AccessRules, noRules } from '@quorate/replica/access/access-rules'
+import { ChangeEffect, type Holding, patchOf } from '@quorate/replica/access/change-effect'
+import { Right } from '@quorate/replica/access/grant-tree'
+import type { Identity } from '@quorate/tree/acl/identity'
 import * as fc from 'fast-check'
 import { AccessPolicy } from '../../../../replica/src/access/access-policy.ts'
 import { HttpError } from '../../../src/http-error.ts'

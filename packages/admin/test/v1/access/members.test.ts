@@ -1,10 +1,11 @@
 /** Changes and reports with members whose answers are made up. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
-import { noRules } from '@quorate/replica/internal'
-import type { ServerOperations } from '@quorate/server'
-import { boundedRefusals, type MemberQuestion } from '@quorate/server/internal'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { noRules } from '@quorate/replica/access/access-rules'
+import type { ServerOperations } from '@quorate/server/server-operations'
+import { boundedRefusals } from '@quorate/server/features/diagnosis/access-reports'
+import type { MemberQuestion } from '@quorate/server/features/diagnosis/member-reports'
 import { awaitReview } from '../../../src/v1/access/member-review.ts'
 import { endSessions } from '../../../src/v1/sessions/end-session.ts'
 

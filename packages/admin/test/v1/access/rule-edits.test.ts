@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { noRules } from '@quorate/replica/internal'
+import { noRules } from '@quorate/replica/access/access-rules'
 import { addUser, changeUser, removeUser } from '../../../src/v1/access/rule-edits.ts'
 import { sharedParentsOf } from '../../../src/v1/access/shared-parents.ts'
 import * as fixture from '../../../../replica/test/access/rules-fixture.ts'

@@ -2,7 +2,18 @@ import assert from 'node:assert/strict'
 import { after, describe, it } from 'node:test'
 import { LeaderLatch, Mutex, ReadWriteLock, Semaphore } from '@quorate/recipes'
 import { until } from '../../../../../harness/wait.ts'
-import type * as v1 from '../../../src/v1/contract/index.ts'
+import type { LockContender, LockList } from '../../../src/v1/contract/locks.ts'
+import type {
+  ChildNames,
+  ChildrenPage,
+  DeletedNodes,
+  NodeAcl,
+  NodeStat,
+  NodeValue,
+  TreeNode,
+  WrittenNode,
+} from '../../../src/v1/contract/nodes.ts'
+import type { SearchResult } from '../../../src/v1/contract/search.ts'
 import { search } from '../../../src/v1/tree/search.ts'
 import { startAdminServer } from '../../admin-fixture.ts'
 import { alice, aliceOnly, text, TreeClient } from './tree-client.ts'
@@ -26,7 +37,7 @@ async function createChildren(parent: string, count: number): Promise<void> {
 
 describe('nodes', () => {
   it('keeps null, empty, text and binary values at paths with special characters', async () => {
-    const values: v1.NodeValue[] = [
+    const values: NodeValue[] = [
       null,
       text(''),
       text('\uFEFFé\r\n😀'),
@@ -36,7 +47,7 @@ describe('nodes', () => {
     for (const [i, value] of values.entries()) {
       const path = `/a b+%2F?#&=<i>"\\é$&..${i}`
       assert.equal((await api.send('POST node', { path }, { value })).status, 201)
-      const node = await api.ok<v1.TreeNode>('GET node', { path })
+      const node = await api.ok<TreeNode>('GET node', { path })
       assert.deepEqual(node.value, value)
       assert.equal(node.stat.czxid, `0x${(await zk.exists(path))!.czxid.toString(16)}`)
     }
@@ -65,7 +76,7 @@ describe('nodes', () => {
 
   it('creates a sequential node with its parents', async () => {
     const body = { sequential: true, createParents: true }
-    const { path } = await api.ok<v1.WrittenNode>('POST node', { path: '/s/q/' }, body)
+    const { path } = await api.ok<WrittenNode>('POST node', { path: '/s/q/' }, body)
     assert.equal(path, '/s/q/0000000000')
   })
 
@@ -75,18 +86,18 @@ describe('nodes', () => {
     const refuse = (more: object) => api.failure('POST node', query, { version, ...more })
     assert.equal(await refuse({ sequential: true }), '400 BAD_ARGUMENTS')
     assert.equal(await refuse({ value: text('x'.repeat(200_001)) }), '413 TOO_LARGE')
-    const { stat } = await api.ok<v1.WrittenNode>('POST node', query, { version })
+    const { stat } = await api.ok<WrittenNode>('POST node', query, { version })
     assert.equal(stat.version, version)
     assert.equal(await refuse({}), '409 NODE_EXISTS')
   })
 
   it('reports a conflict with the current Stat and overwrites nothing', async () => {
     const query = { path: await zk.create('/edited', 'first') }
-    const { czxid } = (await api.ok<v1.TreeNode>('GET node', query)).stat
+    const { czxid } = (await api.ok<TreeNode>('GET node', query)).stat
     await api.ok('PUT node', query, { value: text('second'), version: 0, czxid })
     const edit = { value: text('lost'), version: 0, czxid }
     const { status, json } = await api.send('PUT node', query, edit)
-    assert.deepEqual([status, (json['stat'] as v1.NodeStat).version], [409, 1])
+    assert.deepEqual([status, (json['stat'] as NodeStat).version], [409, 1])
     assert.equal(await zk.get('/edited'), 'second')
     await zk.delete('/edited')
     await zk.create('/edited', 'new')
@@ -99,7 +110,7 @@ describe('nodes', () => {
     const acl = [{ scheme: 'auth', id: '', permissions: ['read', 'admin'] }]
     assert.equal(await asAlice.failure('PUT acl', query, { acl, aversion: 3 }), '409 BAD_VERSION')
     await asAlice.ok('PUT acl', query, { acl, aversion: 0 })
-    assert.deepEqual((await asAlice.ok<v1.NodeAcl>('GET acl', query)).acl, [
+    assert.deepEqual((await asAlice.ok<NodeAcl>('GET acl', query)).acl, [
       { ...aliceOnly[0].id, permissions: ['read', 'admin'] },
     ])
     assert.equal(await api.failure('GET node', query), '403 NO_AUTH')
@@ -114,12 +125,12 @@ describe('nodes', () => {
     assert.equal(await failure({ recursive: false }), '409 NOT_EMPTY')
     assert.equal(await failure({ version: 1 }), '409 BAD_VERSION')
     assert.equal(await failure({ descendantsMax: 1499 }), '409 SUBTREE_TOO_LARGE')
-    assert.equal((await api.ok<v1.DeletedNodes>('DELETE node', query)).deletedCount, 1501)
+    assert.equal((await api.ok<DeletedNodes>('DELETE node', query)).deletedCount, 1501)
     assert.equal(await zk.exists('/doomed'), null)
   })
 })
 
-const page = (query: object): Promise<v1.ChildrenPage> =>
+const page = (query: object): Promise<ChildrenPage> =>
   asAlice.ok('GET children', { path: '/wide', limit: 2, ...query })
 const names = async (query: object): Promise<string> =>
   (await page(query)).children.map(({ name }) => name).join()
@@ -141,7 +152,7 @@ describe('children', () => {
     await asAlice.ok('POST node', { path: '/wide/a' }, {})
     assert.equal(await names({ after: '' }), 'a,n00001')
     const query = { path: '/wide', after: 'n09996', limit: 2 }
-    const { names: listed, next } = await asAlice.ok<v1.ChildNames>('GET child-names', query)
+    const { names: listed, next } = await asAlice.ok<ChildNames>('GET child-names', query)
     assert.deepEqual([listed, next], [['n09997', 'n09998'], 'n09998'])
     assert.equal(await api.failure('GET child-names', query), '403 NO_AUTH')
   })
@@ -164,13 +175,13 @@ describe('search', async () => {
         { path: '/find/open', in: 'value', excerpt: 'a NEEDLE( here' },
       ],
     })
-    assert.equal((await asAlice.ok<v1.SearchResult>('GET search', query)).matches.length, 4)
-    const children = await api.ok<v1.ChildrenPage>('GET children', { path: '/find' })
+    assert.equal((await asAlice.ok<SearchResult>('GET search', query)).matches.length, 4)
+    const children = await api.ok<ChildrenPage>('GET children', { path: '/find' })
     assert.deepEqual(children.children[1], { name: 'closed', state: 'denied', stat: null })
   })
 
   it('reports the limit that stopped it', async () => {
-    const cut = await api.ok<v1.SearchResult>('GET search', { ...query, limit: 1 })
+    const cut = await api.ok<SearchResult>('GET search', { ...query, limit: 1 })
     assert.deepEqual([cut.matches.length, cut.stoppedBy], [1, 'results'])
     const bytes = zk.chroot('/find', { codec: 'bytes' })
     const few = await search(bytes, { text: 'x' }, { nodesMax: 2, durationMs: 60_000 })
@@ -180,12 +191,12 @@ describe('search', async () => {
   })
 })
 
-const kinds = (all: v1.LockContender[]): string =>
+const kinds = (all: LockContender[]): string =>
   all.map(({ layout, mode }) => `${layout} ${mode}`).join()
 
 /** Each lock as its path, its recipe, and the values of its holders, undecided clients and waiters. */
 async function summary(path: string): Promise<string[][]> {
-  const { locks } = await api.ok<v1.LockList>('GET locks', { path })
+  const { locks } = await api.ok<LockList>('GET locks', { path })
   return locks.map((lock) => {
     const lists = [lock.holders, lock.undecided, lock.waiters]
     const counts = [lock.holderCount, lock.undecidedCount, lock.waiterCount]
@@ -218,7 +229,7 @@ describe('locks', () => {
       await zk.create(`/locks/${name}`, '', options)
     await zk.create('/locks/private', '', { acl: aliceOnly })
     await zk.create('/locks/private/lock-', '', options)
-    const { locks, deniedCount } = await api.ok<v1.LockList>('GET locks', { path: '/locks' })
+    const { locks, deniedCount } = await api.ok<LockList>('GET locks', { path: '/locks' })
     assert.deepEqual(
       locks.map(({ path, holders, waiters }) => [path, kinds(holders), kinds(waiters)]),
       [

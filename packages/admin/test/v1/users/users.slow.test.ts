@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { it } from 'node:test'
 import { Perms, ZooKeeper } from '@quorate/client'
 import { startEnsemble } from '@quorate/testkit'
-import type * as v1 from '../../../src/v1/contract/index.ts'
+import type { WhoAmI } from '../../../src/v1/contract/identity.ts'
+import type { TreeNode, WrittenNode } from '../../../src/v1/contract/nodes.ts'
 import { administratorLogin, startAdminServer } from '../../admin-fixture.ts'
 import { alice, text, TreeClient } from '../tree/tree-client.ts'
 import { temporaryDirectory } from '../../../../server/test/server-fixture.ts'
@@ -31,7 +32,7 @@ it('applies enforce.auth, ip ACLs, quotas and the audit log', async () => {
       isAdministrator: false,
       isReadOnly: false,
     })
-    const mistaken = await new TreeClient(server, 'super:wrong').ok<v1.WhoAmI>('GET whoami')
+    const mistaken = await new TreeClient(server, 'super:wrong').ok<WhoAmI>('GET whoami')
     assert.deepEqual([mistaken.isAdministrator, mistaken.isPasswordWrong], [false, true])
     await using zk = new ZooKeeper(server.connectString)
     await zk.addAuth('digest', alice)
@@ -75,11 +76,11 @@ it('works on a leader, a follower and an observer', async () => {
   const query = { path: '/shared' }
   const clients = ensemble.members.map((member) => new TreeClient(member, alice))
   const acl = [{ scheme: 'auth', id: '', permissions: ['read', 'write'] }]
-  const { czxid } = (await clients[0].ok<v1.WrittenNode>('POST node', query, { acl })).stat
+  const { czxid } = (await clients[0].ok<WrittenNode>('POST node', query, { acl })).stat
   for (const [version, member] of ensemble.members.entries()) {
     const edit = { value: text(`v${version}`), version, czxid }
     assert.equal(await new TreeClient(member).failure('PUT node', query, edit), '403 NO_AUTH')
     await clients[version].ok('PUT node', query, edit)
-    assert.deepEqual((await clients[version].ok<v1.TreeNode>('GET node', query)).value, edit.value)
+    assert.deepEqual((await clients[version].ok<TreeNode>('GET node', query)).value, edit.value)
   }
 })

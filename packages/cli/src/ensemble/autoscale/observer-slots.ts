@@ -9,8 +9,8 @@
  */
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseJson } from '@quorate/data-tools/files'
-import type { ObserverRange } from '@quorate/server'
+import { parseJson } from '@quorate/protocol/platform/json'
+import type { ObserverRange } from '@quorate/config/scaling/autoscale-config'
 import { type EnsembleAdmin, keepPassword } from '../ensemble-admin.ts'
 import {
   type EnsembleFolder,

@@ -1,5 +1,6 @@
 /** Reads the number of observers that the leader has published. It uses the word `auto`, which needs neither a login nor a grant. */
-import { askWord, type autopilotReport } from '@quorate/server'
+import type { autopilotReport } from '@quorate/server/four-letter-words/autopilot-word'
+import { askWord } from '@quorate/server/four-letter-words/probe-member'
 import type { LoadedTls } from '../../connection/security-options.ts'
 import { tlsConnectOptions } from '../../connection/tls-diagnosis.ts'
 import { loopback } from '../port-choice.ts'

@@ -1,7 +1,7 @@
 /** Waits for a lock, and holds it until a command has exited or, without a command, until this process is interrupted. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeperError } from '@quorate/client'
-import { mayPass, refusalOf, Setbacks } from '@quorate/client/internal-core'
+import { mayPass, refusalOf, Setbacks } from '@quorate/client/passing-errors'
 import { type FiringOutcome, type HeldLock, type LockLayout, Mutex } from '@quorate/recipes'
 import type { Client } from '../../connection/tool-session.ts'
 import type { Messages } from '../../terminal/messages.ts'

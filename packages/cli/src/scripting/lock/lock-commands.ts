@@ -1,6 +1,6 @@
 /** `quorate lock` and `elect`. Both hold a `Mutex`, as `runAsLeader` and Curator's LeaderSelector do. */
 import { hostname } from 'node:os'
-import { printableJson, printableText } from '@quorate/log'
+import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { type Contender, Mutex } from '@quorate/recipes'
 import type { Command } from '../../arguments/command.ts'
 import { duration } from '../../arguments/duration.ts'

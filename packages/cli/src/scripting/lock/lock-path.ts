@@ -1,6 +1,6 @@
 /** The node below which the contenders for a lock queue. */
 import { type Acl, Perms, type ZooKeeperError } from '@quorate/client'
-import { permsOf } from '@quorate/recipes/internal'
+import { permsOf } from '@quorate/recipes/foundation/derived-acl'
 import type { Client } from '../../connection/tool-session.ts'
 
 /** @throws Error if nobody could queue below a node with this ACL */

@@ -5,7 +5,7 @@ import {
   oncePerFiring,
   RecipeError,
 } from '@quorate/recipes'
-import { firingKeyLengthMax } from '@quorate/recipes/internal'
+import { keyLengthMax as firingKeyLengthMax } from '@quorate/recipes/firing/once-per-firing'
 import type { Client } from '../../connection/tool-session.ts'
 import type { Messages } from '../../terminal/messages.ts'
 import { ScriptError } from '../script-error.ts'

@@ -1,7 +1,7 @@
 /** The running processes of this machine, from /proc on Linux and from ps(1) elsewhere. */
 import { spawnSync } from 'node:child_process'
 import { closeSync, constants, openSync, readdirSync, readFileSync } from 'node:fs'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
 export interface ProcessEntry {
   readonly pid: number

@@ -1,7 +1,7 @@
 /** Prints the changes that a change stream reports. */
 import type { ChangeStream, StreamedChange } from '@quorate/client'
-import { changeFields, hex } from '@quorate/client/internal'
-import { printableJson } from '@quorate/log'
+import { changeFields, hex } from '@quorate/client/node/json-fields'
+import { printableJson } from '@quorate/log/tools/printable-text'
 import { requireReadable, warnOfDisconnects } from '../follow.ts'
 import { textLine, type WatchArguments, type Watching } from './watching.ts'
 

@@ -1,8 +1,8 @@
 /** Prints the changes that a persistent watch reports, on a server without change streams. */
 import type { ChangeType, ValueWithStat } from '@quorate/client'
-import { dataFields } from '@quorate/client/internal'
-import { unless } from '@quorate/client/internal-core'
-import { printableJson } from '@quorate/log'
+import { dataFields } from '@quorate/client/node/json-fields'
+import { unless } from '@quorate/client/zookeeper-error'
+import { printableJson } from '@quorate/log/tools/printable-text'
 import type { Client } from '../../connection/tool-session.ts'
 import { visitSubtree } from '../../shell/commands/reading.ts'
 import { answered, follow } from '../follow.ts'

@@ -1,5 +1,5 @@
 /** What the two sources of `quorate watch` share: its arguments, its state and its text format. */
-import { printableText } from '@quorate/log'
+import { printableText } from '@quorate/log/tools/printable-text'
 import type { Client } from '../../connection/tool-session.ts'
 import { dataText } from '../../shell/data-text.ts'
 import type { Messages } from '../../terminal/messages.ts'

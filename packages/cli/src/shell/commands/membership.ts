@@ -1,7 +1,7 @@
 /** Commands about the ensemble's membership: config, reconfig. */
 import { readFile } from 'node:fs/promises'
 import type { ReconfigOptions } from '@quorate/client'
-import { delimitedHost, splitHostAndPorts } from '@quorate/protocol'
+import { delimitedHost, splitHostAndPorts } from '@quorate/protocol/peer/host-port'
 import type { Command } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import type { Invocation } from '../invocation.ts'
@@ -89,7 +89,7 @@ function configVersion(text: string | undefined): number {
 
 async function readMembers(file: string): Promise<string> {
   try {
-    const { decodeConfigText } = await import('@quorate/server')
+    const { decodeConfigText } = await import('@quorate/config/sources/config-text')
     const lines = decodeConfigText(await readFile(file))
       .split(/[\r\n]/)
       .map((line) => line.trim())

@@ -1,5 +1,5 @@
 /** Commands about quotas: setquota, listquota, delquota. The server watches the nodes that these write. */
-import { hasCode, unless } from '@quorate/client/internal-core'
+import { hasCode, unless } from '@quorate/client/zookeeper-error'
 import type { Client, Command, ShellOutput } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import { dataBytes, dataText } from '../data-text.ts'

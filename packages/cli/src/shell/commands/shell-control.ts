@@ -67,7 +67,7 @@ const version: Command = {
   usage: '',
   argumentsMin: 0,
   async run({ output }) {
-    const { buildVersion } = await import('@quorate/server/internal')
+    const { buildVersion } = await import('@quorate/server/monitoring/server-version')
     output.line(`ZooKeeper CLI version: quorate-${buildVersion}`)
   },
 }

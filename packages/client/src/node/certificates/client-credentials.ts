@@ -1,6 +1,6 @@
 /** Checks a client's PEM files, and reduces them to what OpenSSL reads correctly. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { ifReadable } from '@quorate/protocol/internal'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { identitiesOf, type Identity, identityFor } from './identities.ts'
 import {
   certificateBytesOf,

@@ -7,8 +7,10 @@
  * 3. As long as the link accepts data, each event-loop iteration sends more than twice what was queued since the last one, so a learner
  *    catches up under any load.
  */
-import { assertInvariant, PacketType, type Zxid } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import { type TransferLimits, transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { PacketChannel } from '../peers/packet-channel.ts'

@@ -1,5 +1,5 @@
 /** Decides whether a learner that is behind the window gets the log on disk or a snapshot. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { LogStore, OlderLog } from '../../engine/engine-ports.ts'
 import type { ProposalWindow } from '../log/proposal-window.ts'

@@ -4,7 +4,7 @@
  * 1. A learner that has every committed transaction, or that the quorum needs, is never dismissed.
  * 2. A dismissal doubles the learner's limit until it has caught up, because its next transfer would otherwise end in the same way.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ConsensusHost } from '../../engine/terms.ts'
 import type { LearnerFeed } from './learner-feed.ts'
 

@@ -9,15 +9,13 @@
  * Compatibility: an Apache ZooKeeper follower applies a transaction only after its leader has committed it. A distant Quorate follower
  * may be first, so a plain read at the leader can miss an acknowledged write.
  */
-import {
-  assertInvariant,
-  OpCode,
-  PacketType,
-  txnType,
-  utf8Encode,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { Proposal } from '../../engine/terms.ts'
 import { serverOfLearner } from '../peers/diskless-id.ts'
 import type { LeadingServer } from './leading-server.ts'

@@ -6,8 +6,8 @@
  * 2. What it has proposed is committed before the role ends, if that takes no longer than a tick.
  * 3. It names a successor only when that voter has its whole log on disk, so no server is ahead of the successor.
  */
-import type { Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { DiskLag } from '../liveness/disk-lag.ts'
 import type { RoleEnd } from '../role-life.ts'
 import type { LeadingServer } from './leading-server.ts'

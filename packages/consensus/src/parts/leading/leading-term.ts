@@ -2,18 +2,12 @@
  * The replica's interface to a leader, from when it starts to serve until it steps down. Later calls have no effect. It guards
  * proposals, confirmations and reconfigurations, and leaves the messages to the engine's {@link Replicator}.
  */
-import {
-  assertInvariant,
-  counterOf,
-  encode,
-  epochOf,
-  ErrorCode,
-  makeZxid,
-  revalidationReply,
-  type SessionId,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { revalidationReply } from '@quorate/protocol/peer/learner-records'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { counterOf, epochOf, makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'

@@ -4,7 +4,7 @@
  * 1. The limit is syncLimit for a learner that serves or waits to, and otherwise initLimit.
  * 2. Time during which either server did not read its input does not count.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import { AckLag } from '../liveness/ack-lag.ts'
 import type { RoleLife } from '../role-life.ts'

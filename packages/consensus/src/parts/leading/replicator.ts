@@ -1,5 +1,5 @@
 /** The part of an established leader that differs between engines: its learners, and the messages to them. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Learner, Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import type { BacklogLearner } from '../liveness/backlogs.ts'

@@ -1,5 +1,5 @@
 /** Whether a learner keeps up with its leader. The measure is time, so it holds at any rate of writes. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export class AckLag {
   /** The last five samples, oldest first. */

@@ -3,7 +3,8 @@
  * is no quorum. They also slow down once a catch-up has used half of the memory for its queue, so that it can finish.
  * It is advice, and no guarantee depends on it. Each side of a connection sends its state when that changes.
  */
-import { PacketType, type Zxid } from '@quorate/protocol'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 interface Sender {
   send(type: number, zxid: Zxid): void

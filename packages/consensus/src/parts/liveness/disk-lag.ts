@@ -5,7 +5,7 @@
  * A disk is slow if a single lag reaches the limit, or if shorter lags persist. Lags of at least a tenth of the limit are summed, time
  * without them is subtracted at twice the rate, and a sum of ten times the limit is too much.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** Lags below limit / significantLagDivisor are ignored. The disk is too slow when longer lags add up to sumLimits × limit. */
 const significantLagDivisor = 10

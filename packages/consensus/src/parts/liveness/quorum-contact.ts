@@ -7,7 +7,7 @@
  * 4. A learner that does not support heartbeats is never silent here while it is connected. syncLimit and initLimit apply to it. One that
  *    does is held to the limit even before its first heartbeat, or it could keep an isolated leader in office.
  */
-import { codeProbe } from '@quorate/protocol/internal'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { HeartbeatTiming } from './heartbeats.ts'
 
 /**

@@ -6,8 +6,9 @@
  * 2. A wait is shorter than an fsync, and a new session ends it.
  * 3. Every possible wait is scored by the latency that it saves, whether or not it takes place. It takes place only while recent ones pay.
  */
-import { OpCode, txnType } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { Appointment, Clock } from '../../engine/peer-link.ts'
 
 /** The clock and the timers have a resolution of 1 ms, which is too coarse for a faster disk. */

@@ -2,7 +2,8 @@
  * Runs the log's fsyncs one at a time; entries appended meanwhile share the next one (group commit). It outlives roles, so that a new role
  * never begins while an fsync of the previous one is in flight (ZOOKEEPER-4541, 4712).
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LogStore } from '../../engine/engine-ports.ts'
 import type { Clock } from '../../engine/peer-link.ts'
 import { CommitDelay } from './commit-delay.ts'

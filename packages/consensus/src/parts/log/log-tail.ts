@@ -2,8 +2,9 @@
  * The tail of the log: the transactions that were not delivered when the last role ended. It stays unapplied until this server leads or a
  * leader has compared their logs, so that truncating it leaves the state, and the clients that depend on it, untouched (ADR 56).
  */
-import { assertInvariant, formatZxid, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { LogStore } from '../../engine/engine-ports.ts'
 import type { ProposalWindow } from './proposal-window.ts'
 

@@ -2,7 +2,7 @@
  * Stores the bytes of an engine's proposals in reusable chunks. Otherwise everything that a server logs would become garbage, and the
  * garbage collector lets tens of megabytes of it accumulate.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** A proposal of more than a quarter of this gets a buffer of its own. */
 const chunkBytes = 262_144

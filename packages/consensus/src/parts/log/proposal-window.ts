@@ -8,7 +8,8 @@
  * 3. An evicted transaction's bytes stay valid until the end of the next event-loop iteration, and while a learner's queue holds them.
  * 4. A transaction that is not durable yet cannot be read from the log, so only the limit on bytes evicts it.
  */
-import { assertInvariant, counterOf, epochOf, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Proposal } from '../../engine/terms.ts'
 import { ProposalMemory } from './proposal-memory.ts'
 

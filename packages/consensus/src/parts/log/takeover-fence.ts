@@ -2,7 +2,9 @@
  * A takeover fence is a failing write that a server logs before the first request of a session that has reconnected or been held. Its cxid
  * is below those of all other fences. Each server has its own range, so that it never mistakes the previous owner's fence for its own.
  */
-import { encode, OpCode, pathVersionRequest } from '@quorate/protocol'
+import { pathVersionRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import type { ForwardedRequest } from '../../engine/terms.ts'
 
 /** Deleting the root yields BadArguments on every leader, which counts as never applied when a client asks for the outcome. */

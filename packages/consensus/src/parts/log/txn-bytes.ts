@@ -1,20 +1,12 @@
 /** What an engine reads from the bytes of a transaction, and the one transaction that it writes itself. */
-import {
-  counterOf,
-  decodeTxnBody,
-  encode,
-  epochOf,
-  ErrorCode,
-  JuteReader,
-  OpCode,
-  purePlatform,
-  readInt32,
-  readLong,
-  type SessionId,
-  txn,
-  txnHeaderLength,
-  type Zxid,
-} from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { decodeTxnBody, txn, txnHeaderLength } from '@quorate/protocol/txn/txn-records'
+import { counterOf, epochOf, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 
 /** The offset of the zxid in a TxnHeader, after clientId and cxid. */
 const headerZxidAt = 12

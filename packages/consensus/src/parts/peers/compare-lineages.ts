@@ -5,13 +5,13 @@
  * 2. A history that is merely behind lacks nothing: a leader can continue it.
  * 3. Two histories that share a run agree up to its start, so only what follows the last shared run is compared.
  */
-import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type HistoryRun,
   type Lineage,
   oldestRunCount,
   runCountMax,
-} from '@quorate/protocol/internal'
+} from '@quorate/protocol/peer/lineage'
 
 /** How far the clocks of two leaders may differ before the order of their runs' times is evidence. */
 const clockErrorMsMax = 600_000

@@ -1,5 +1,6 @@
 /** Identifies the peer's engine from the first four bytes of a connection, so that a mismatch can be reported. */
-import { PacketType, readInt32 } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import type { ConsensusName } from '../../engine/engine.ts'
 import type { EngineReport } from '../../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'

@@ -4,7 +4,7 @@
  * 1. A peer is admitted on what its own connection announces. What is remembered only withholds votes and refuses reconfigurations.
  * 2. A refusal looks like a lost connection, so the safety of an engine does not depend on it.
  */
-import { PeerCapability } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import type { EnginePorts, EngineReport } from '../../engine/engine-ports.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'

@@ -5,17 +5,16 @@
  *    example for the disk.
  * 2. Once the channel is closed, its owner receives no more calls.
  */
+import type { Id } from '@quorate/protocol/client/acl'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { PacketType, writeQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
 import {
-  assertInvariant,
-  type Id,
-  JuteError,
-  JuteWriter,
-  PacketType,
   type QuorumPacketLimits,
   QuorumPacketSplitter,
-  writeQuorumPacket,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/quorum-packet-splitter'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 
 /** One packet; the bytes are valid during the call only. */

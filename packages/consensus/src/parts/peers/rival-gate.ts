@@ -8,8 +8,8 @@
  * Compatibility: an Apache ZooKeeper server takes the history of any leader whose epoch is not below its own, and so may lose its commits
  * or join two histories together.
  */
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import type { Lineage } from '@quorate/protocol/internal'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { Lineage } from '@quorate/protocol/peer/lineage'
 import type { HistoryConflict, HistorySummary } from '../../engine/engine.ts'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { EnginePorts, LogStore } from '../../engine/engine-ports.ts'

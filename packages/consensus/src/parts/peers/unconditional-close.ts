@@ -5,7 +5,7 @@
  * The first Quorate server that receives the request marks it with a body, which an observer master passes on. Quorate's learners send no
  * body, and leaders that do not know the mark ignore it.
  */
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { ForwardedRequest } from '../../engine/terms.ts'
 
 export const unconditionalCloseBody: Uint8Array = Uint8Array.of(1)

@@ -2,7 +2,7 @@
  * Questions and answers on the election port. A server asks on a connection that it has dialled itself, so two servers have up to
  * two connections and never need to agree on which one to keep.
  */
-import { encode } from '@quorate/protocol'
+import { encode } from '@quorate/protocol/jute/codec'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { EnginePorts } from '../../engine/engine-ports.ts'
 import type { Dialling, PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'

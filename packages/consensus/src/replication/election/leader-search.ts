@@ -2,8 +2,8 @@
  * A server without a leader. It polls the voters until one of them says that it leads, or until a majority would support this server
  * (Raft's pre-vote). Only then does it raise its epoch, so an isolated server neither wastes epochs nor deposes a leader on its return.
  */
-import { assertInvariant } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import { epochLimit } from '../../engine/hard-state.ts'
 import type { Appointment } from '../../engine/peer-link.ts'
 import type { RoleLife } from '../../parts/role-life.ts'

@@ -1,5 +1,5 @@
 /** One question put to several servers. It ends when all have answered, shortly after the first refusal, or at its time limit. */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { Member, Membership } from '../../quorum/membership.ts'
 import { type Answer, type Question, QuestionKind } from '../network/messages.ts'

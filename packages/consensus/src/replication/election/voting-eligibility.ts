@@ -5,8 +5,8 @@
  * the first election of a new ensemble, which it recognises by a candidate without a consensus ID. Otherwise it waits until a leader
  * admits it (see leader/vote-restoration.ts).
  */
-import { epochOf } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { epochOf } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { epochLimit } from '../../engine/hard-state.ts'
 import type { ClusterIdentity, ServerState } from '../network/messages.ts'
 import type { Server } from '../protocol.ts'

@@ -5,16 +5,12 @@
  * 2. Only durable entries are acknowledged, and only when the protocol allows it.
  * 3. The server starts to serve when everything that has been applied is committed.
  */
-import {
-  assertInvariant,
-  beginQuorumPacket,
-  endQuorumPacket,
-  revalidationReply,
-  string,
-  writeTouch,
-  type Zxid,
-} from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { string } from '@quorate/protocol/jute/codec'
+import { revalidationReply, writeTouch } from '@quorate/protocol/peer/learner-records'
+import { beginQuorumPacket, endQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { EngineState } from '../../engine/engine.ts'
 import type { LearnerHost, Proposal } from '../../engine/terms.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'

@@ -1,11 +1,8 @@
 /** The {@link LearnerTerm} of Raft and Paxos. It ends with its connection, so requests arrive in order and none is lost within it. */
-import {
-  encode,
-  OpCode,
-  revalidationRequest,
-  type SessionId,
-  writeRequestPacket,
-} from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { revalidationRequest, writeRequestPacket } from '@quorate/protocol/peer/learner-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ForwardedRequest, LearnerTerm } from '../../engine/terms.ts'
 import type { BacklogExchange } from '../../parts/liveness/backlogs.ts'
 import type { PacketChannel } from '../../parts/peers/packet-channel.ts'

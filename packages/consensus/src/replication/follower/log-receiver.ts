@@ -7,15 +7,10 @@
  * 3. While the disk works on something that later messages depend on, no message is processed.
  * 4. No log is taken that lacks what this server has committed (ADR 95).
  */
-import {
-  assertInvariant,
-  encode,
-  epochOf,
-  InvariantError,
-  long,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { encode, long } from '@quorate/protocol/jute/codec'
+import { assertInvariant, InvariantError } from '@quorate/protocol/platform/invariant'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { StateReceiver } from '../../engine/engine-ports.ts'
 import type { Dialling } from '../../engine/peer-link.ts'

@@ -6,8 +6,10 @@
  * 2. Entries are delivered in order, and only when the commit rule says so. Its own log counts once it is durable.
  * 3. It steps down when a majority is no longer connected, or has stopped sending heartbeats (check-quorum).
  */
-import { assertInvariant, encode, string, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { encode, string } from '@quorate/protocol/jute/codec'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LearnerStatus } from '../../engine/engine.ts'
 import type { LeaderHost } from '../../engine/terms.ts'
 import { QueueLimit } from '../../parts/catch-up/queue-limit.ts'

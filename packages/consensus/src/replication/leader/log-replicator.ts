@@ -1,5 +1,5 @@
 /** Carries out the proposals and answers of a leader's term in Raft and Paxos. */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Learner, Proposal } from '../../engine/terms.ts'
 import type { Replicator } from '../../parts/leading/replicator.ts'
 import type { Membership } from '../../quorum/membership.ts'

@@ -7,8 +7,10 @@
  * A snapshot replaces the peer's whole log, so it is sent only if it covers every entry that the two logs share. Otherwise it would
  * erase entries that the peer has acknowledged.
  */
-import { assertInvariant, long, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { long } from '@quorate/protocol/jute/codec'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { ProposalReader } from '../../engine/engine-ports.ts'
 import type { Appointment } from '../../engine/peer-link.ts'
 import { LearnerFeed } from '../../parts/catch-up/learner-feed.ts'

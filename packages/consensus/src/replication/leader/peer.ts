@@ -1,12 +1,12 @@
 /** One follower or observer, as its leader sees it. It lives as long as its connection. */
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
   decodeRequestData,
-  OpCode,
   PeerCapability,
   readTouches,
   revalidationRequest,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LeaderHost, Learner } from '../../engine/terms.ts'
 import { LearnerWatch } from '../../parts/leading/learner-watch.ts'
 import { LinkDistance } from '../../parts/leading/link-distance.ts'

@@ -1,6 +1,7 @@
 /** The followers and observers that are connected to this leader. Each server has one connection, its newest. */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LearnerStatus } from '../../engine/engine.ts'
 import { type Join, Message } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'

@@ -4,7 +4,8 @@
  * Pings are numbered in rounds. A follower stops answering before it votes in a later epoch, so if a majority answers a round that was
  * sent after a read arrived, no other leader existed at that time. Reads that arrive while a round is in flight share the next one.
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Server } from '../protocol.ts'
 import type { Peers } from './peers.ts'
 

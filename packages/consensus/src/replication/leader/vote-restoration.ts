@@ -6,8 +6,9 @@
  * 3. A vote for a candidate that is still counting. Either every other voter confirms this leader, so that there is no such
  *    candidate, or the longest candidacy must have passed before the confirmation.
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { candidacyLimitMs } from '../election/timing.ts'
 import { Message } from '../network/messages.ts'
 import type { Server } from '../protocol.ts'

@@ -29,18 +29,11 @@
  *
  * `request`, `sync`, `revalidate`, `backlog` and `commitOffer` are as in Zab. The last two are optional.
  */
-import {
-  boolean,
-  type Codec,
-  int,
-  JuteError,
-  JuteReader,
-  long,
-  record,
-  string,
-  type Zxid,
-} from '@quorate/protocol'
-import { type Lineage, lineageCodec, readLineage } from '@quorate/protocol/internal'
+import { boolean, type Codec, int, long, record, string } from '@quorate/protocol/jute/codec'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { type Lineage, lineageCodec, readLineage } from '@quorate/protocol/peer/lineage'
 import { epochLimit, isClusterId } from '../../engine/hard-state.ts'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 

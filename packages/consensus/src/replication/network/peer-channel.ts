@@ -1,5 +1,6 @@
 /** One connection between two servers. No message reaches the handler before the peer's hello has been checked. */
-import { encode, type Zxid } from '@quorate/protocol'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { PeerLink } from '../../engine/peer-link.ts'
 import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
 import { busyHeartbeat } from '../../parts/liveness/heartbeats.ts'

@@ -1,5 +1,5 @@
 /** Opens and accepts this server's connections, checks each peer's identity, and flushes output once per event-loop iteration. */
-import { PeerCapability } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import type { PeerPort } from '../../engine/engine.ts'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { EnginePorts } from '../../engine/engine-ports.ts'

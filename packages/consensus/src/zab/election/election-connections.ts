@@ -11,17 +11,12 @@
  *    peer replaces the old one, and a peer that stays silent through repeated notifications is dialled again.
  * 5. A limited number of servers outside the membership are accepted, because they may be about to join.
  */
-import {
-  assertInvariant,
-  type ElectionHello,
-  type ElectionRefusal,
-  encodeElectionHello,
-  type Notification,
-  PeerState,
-  type Platform,
-  purePlatform,
-} from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { type ElectionHello, encodeElectionHello } from '@quorate/protocol/peer/election-hello'
+import type { ElectionRefusal } from '@quorate/protocol/peer/election-refusal'
+import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type {
   Appointment,

@@ -4,20 +4,23 @@
  * 1. A closed link processes no more input and no longer calls its owner.
  * 2. A notification that cannot be decoded is skipped (ZOOKEEPER-3769). A framing error closes the link.
  */
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
-  decodeNotification,
+  ElectionFrameSplitter,
+  writeElectionFrame,
+} from '@quorate/protocol/peer/election-frame-splitter'
+import {
   type ElectionHello,
   ElectionHelloReader,
-  ElectionFrameSplitter,
-  type ElectionRefusal,
   encodeElectionHello,
+} from '@quorate/protocol/peer/election-hello'
+import { type ElectionRefusal, isElectionRefusal } from '@quorate/protocol/peer/election-refusal'
+import {
+  decodeNotification,
   encodeNotification,
-  isElectionRefusal,
-  JuteWriter,
   type Notification,
-  type Platform,
-  writeElectionFrame,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/notification'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 
 export interface ElectionLinkOwner {

@@ -1,6 +1,6 @@
 /** The parameters of an election, and the callbacks of its host. */
-import type { Zxid } from '@quorate/protocol'
-import type { Lineage } from '@quorate/protocol/internal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Lineage } from '@quorate/protocol/peer/lineage'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { Clock } from '../../engine/peer-link.ts'
 import type { ElectionTransport, ZabReport } from '../zab-ports.ts'

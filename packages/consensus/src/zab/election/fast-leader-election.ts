@@ -12,8 +12,9 @@
  * An election only picks a server to try. The discovery phase that follows guarantees that an epoch has at most one leader, and that this
  * leader has every committed transaction. The round is kept only in memory.
  */
-import { assertInvariant, type Notification, notificationVersion, noVote } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { type Notification, notificationVersion, noVote } from '@quorate/protocol/peer/notification'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Appointment, Clock } from '../../engine/peer-link.ts'
 import { isFollower } from '../../quorum/membership.ts'

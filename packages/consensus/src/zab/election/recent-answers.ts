@@ -5,7 +5,7 @@
  * 1. The same answer to the same notification is sent once per {@link RecentAnswers} window. No server depends on a second answer:
  *    notifications are repeated at longer intervals, and one lost with a connection is resent on the next connection.
  */
-import type { Notification } from '@quorate/protocol'
+import type { Notification } from '@quorate/protocol/peer/notification'
 import type { Vote } from './vote.ts'
 
 /** More than any ensemble has servers. Beyond that, the oldest answer is evicted. */

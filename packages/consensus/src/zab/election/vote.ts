@@ -1,5 +1,6 @@
 /** The votes of a leader election, and how they compare. */
-import { type Notification, PeerState, type Zxid } from '@quorate/protocol'
+import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { QuorumSystem } from '../../quorum/quorum-system.ts'
 
 /** A proposed leader, with the values that rank it. */

@@ -7,15 +7,11 @@
  * 2. The snapshot is durable first, then the configuration, then currentEpoch, as in any synchronisation.
  * 3. Nothing is acknowledged or committed. The role ends afterwards, and the server votes with its new history.
  */
-import {
-  assertInvariant,
-  formatZxid,
-  makeZxid,
-  PacketType,
-  purePlatform,
-  type Zxid,
-} from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { formatZxid, makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { parseMembership } from '../../quorum/parse-membership.ts'

@@ -1,6 +1,9 @@
 /** A learner's answer to FETCHHISTORY: a snapshot of its whole history, then its currentEpoch and last seen configuration. */
-import { assertInvariant, makeZxid, PacketType, purePlatform } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Appointment } from '../../engine/peer-link.ts'
 import { LearnerFeed } from '../../parts/catch-up/learner-feed.ts'
 import { applyTail } from '../../parts/log/log-tail.ts'

@@ -5,14 +5,11 @@
  *    all later ones also need a quorum of the new configuration.
  * 2. The leader's log counts like a follower's: only after the fsync that covers the transaction.
  */
-import {
-  assertInvariant,
-  encodeDesignatedLeader,
-  epochOf,
-  PacketType,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { encodeDesignatedLeader } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Learner, Proposal } from '../../engine/terms.ts'
 import type { Replicator } from '../../parts/leading/replicator.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'

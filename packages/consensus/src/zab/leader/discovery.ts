@@ -8,7 +8,8 @@
  * 4. A voter that has lost its data counts only if all voters have accepted, since an absent one may have the last copy of a write.
  * 5. Unless the agreement has needed it, it is in doubt: it may have served in a later epoch before its loss.
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { QuorumSystem } from '../../quorum/quorum-system.ts'
 
 export interface DiscoveryParts {

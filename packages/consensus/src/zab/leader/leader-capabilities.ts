@@ -1,4 +1,4 @@
-import { PeerCapability } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import type { RoleParts } from '../role-parts.ts'
 
 /** What a leader announces in LEADERINFO. */

@@ -8,18 +8,12 @@
  * 3. After the role has ended, no outstanding request is carried out.
  * 4. It fetches a learner's history only before its epoch is agreed, and never agrees on that epoch afterwards.
  */
-import {
-  assertInvariant,
-  counterOf,
-  epochOf,
-  makeZxid,
-  OpCode,
-  PacketType,
-  PeerCapability,
-  type SessionId,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { counterOf, epochOf, makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { LearnerView } from '../../engine/engine.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { ForwardedRequest, LeaderHost } from '../../engine/terms.ts'

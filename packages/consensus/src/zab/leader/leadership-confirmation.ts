@@ -7,8 +7,9 @@
  * 2. A request is confirmed before any later proposal is committed: the quorum that acknowledged that proposal proves as much as the pings
  *    would. An Apache ZooKeeper learner stops answering its clients if the COMMIT of a write overtakes the SYNC that it asked for first.
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LearnerHandler } from './learner-handler.ts'
 
 export interface ConfirmationParts {

@@ -6,26 +6,22 @@
  * 1. The learner must answer NEWLEADER with an ACK. Any other packet type closes the connection.
  * 2. Pings are answered in order, so the number of answers identifies the last ping answered.
  */
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode, sessionId } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import {
-  assertInvariant,
-  counterOf,
   decodeAckEpoch,
   decodeLearnerInfo,
   decodeRequestData,
-  encode,
-  epochOf,
-  JuteReader,
   learnerProtocolVersion,
-  OpCode,
-  PacketType,
   PeerCapability,
   readTouches,
   revalidationRequest,
-  type SessionId,
-  sessionId,
-  type Zxid,
-} from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { counterOf, epochOf, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { TransferLimits } from '../../engine/transfer-limits.ts'
 import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
 import type { PeerLink } from '../../engine/peer-link.ts'

@@ -1,6 +1,9 @@
 /** Executes a learner's synchronisation plan: sends the history that it lacks, up to NEWLEADER. Used by leaders and observer masters. */
-import { assertInvariant, makeZxid, PacketType, purePlatform, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LearnerHandler } from './learner-handler.ts'
 import { planSync, type SyncPlan } from './sync-plan.ts'
 import type { OlderLog, StateImage } from '../../engine/engine-ports.ts'

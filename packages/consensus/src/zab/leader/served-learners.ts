@@ -6,15 +6,15 @@
  * 2. A learner is served on one connection, its newest.
  */
 import {
-  assertInvariant,
+  encodeDataHolders,
   encodeLeaderInfo,
   learnerProtocolVersion,
-  makeZxid,
-  PacketType,
   PeerCapability,
-  type Zxid,
-} from '@quorate/protocol'
-import { encodeDataHolders, isSimulated } from '@quorate/protocol/internal'
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { type HandlerOwner, LearnerHandler, type AcceptedPeers } from './learner-handler.ts'
 import { serverOfLearner } from '../../parts/peers/diskless-id.ts'

@@ -11,8 +11,8 @@
  * Nothing is ever sent across a gap (ZOOKEEPER-2418, 2846, 4352): the window knows where it begins, and the log must contain exactly the
  * last transaction that the learner keeps.
  */
-import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { ProposalWindow } from '../../parts/log/proposal-window.ts'
 
 /** What the leader sends first, and what after it. */

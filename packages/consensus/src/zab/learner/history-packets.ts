@@ -1,5 +1,9 @@
 /** The packets that extend a learner's history: proposals and commits, both during synchronisation and afterwards. */
-import { decodeDesignatedLeader, designatedLeaderLength, PacketType } from '@quorate/protocol'
+import {
+  decodeDesignatedLeader,
+  designatedLeaderLength,
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import type { ProposalWindow } from '../../parts/log/proposal-window.ts'
 import type { RoleLife } from '../../parts/role-life.ts'

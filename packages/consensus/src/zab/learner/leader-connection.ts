@@ -1,6 +1,6 @@
 /** A learner's connection to its leader or observer master: dialling, pausing for the disk, and noticing silence. */
-import { assertInvariant } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { LeaderSilence, type LeaderPhase } from '../../parts/liveness/leader-silence.ts'

@@ -6,15 +6,11 @@
  *    4646, 4785).
  * 3. A repair lasts beyond that ACK: the snapshot lacks the proposals in flight, which this server may have acknowledged (ADR 64).
  */
-import {
-  assertInvariant,
-  decodeLeaderInfo,
-  encodeAckEpoch,
-  epochOf,
-  makeZxid,
-  PacketType,
-} from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { decodeLeaderInfo, encodeAckEpoch } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { epochOf, makeZxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { LeaderConnection } from './leader-connection.ts'

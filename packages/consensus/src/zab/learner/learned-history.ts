@@ -9,8 +9,9 @@
  * 4. Between Quorate servers, an ACK or a COMMIT also covers all earlier transactions (PeerCapability.cumulative).
  * 5. A transaction is acknowledged only when it is durable, and only after NEWLEADER has been acknowledged (ZOOKEEPER-4685).
  */
-import { assertInvariant, epochOf, makeZxid, type Zxid } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { epochOf, makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'

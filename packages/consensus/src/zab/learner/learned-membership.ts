@@ -1,6 +1,7 @@
 /** Applies the membership that a learner receives from its leader, with NEWLEADER and with each committed reconfiguration. */
-import { assertInvariant, counterOf } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { counterOf } from '@quorate/protocol/txn/zxid'
+import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import { isFollower, type Membership, staysLeader } from '../../quorum/membership.ts'
 import type { RoleParts } from '../role-parts.ts'
 

@@ -6,8 +6,9 @@
  * 2. If a truncation is impossible, the learner reconnects and asks for a snapshot (ZOOKEEPER-1549). It does the same after a DIFF with a
  *    gap or a malformed transaction, which the leader would send again and again (ZOOKEEPER-4352, 4925).
  */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { truncateTail } from '../../parts/log/log-tail.ts'

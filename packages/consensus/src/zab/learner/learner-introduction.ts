@@ -2,10 +2,10 @@
 import {
   encodeLearnerInfo,
   learnerProtocolVersion,
-  makeZxid,
-  PacketType,
   PeerCapability,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { disklessIdOf } from '../../parts/peers/diskless-id.ts'
 import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 import type { PacketChannel } from '../../parts/peers/packet-channel.ts'

@@ -6,15 +6,11 @@
  * 2. If the history must be truncated or replaced, that happens before any other packet is processed ({@link LearnedState}).
  * 3. It takes no history that lacks what it has committed (ADR 95).
  */
-import {
-  epochOf,
-  makeZxid,
-  PacketType,
-  PeerCapability,
-  purePlatform,
-  type Zxid,
-} from '@quorate/protocol'
-import { codeProbe, decodeDataHolders } from '@quorate/protocol/internal'
+import { decodeDataHolders, PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { epochOf, makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'

@@ -7,22 +7,22 @@
  *    answers SessionMoved. The client reconnects, asks for the outcomes of its writes, and learns that this one was never applied.
  * 3. Nor does a second process that has resumed the session and uses the same xid. Its connection is closed too.
  */
+import { setAclRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode, sessionId } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import {
-  beginQuorumPacket,
-  encode,
-  endQuorumPacket,
-  JuteReader,
-  OpCode,
-  PacketType,
   revalidationReply,
   revalidationRequest,
-  type SessionId,
-  sessionId,
-  setAclRequest,
   writeRequestPacket,
   writeTouch,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import {
+  beginQuorumPacket,
+  endQuorumPacket,
+  PacketType,
+} from '@quorate/protocol/peer/quorum-packet'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { ForwardedRequest, LearnerHost, LearnerTerm } from '../../engine/terms.ts'
 import { type RequestOrigin, RequestOrigins } from './request-origins.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'

@@ -5,7 +5,8 @@
  * To switch to that master, the observer restarts its role, which disconnects its clients. So the search backs off after each switch that
  * fails ({@link MasterRotation.searchDelayMs}).
  */
-import { epochOf, PacketType, type Zxid } from '@quorate/protocol'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Dialling, PeerLinkListener } from '../../engine/peer-link.ts'
 import { observerJitterMs } from './observer-jitter.ts'
 import type { MasterRotation } from './master-rotation.ts'

@@ -7,20 +7,12 @@
  *    this follower in the current epoch waits until the follower catches up: otherwise it would lose what its clients have seen.
  * 3. The follower serves only while it follows one leader. Its observers then look for another master, which may follow another leader.
  */
-import {
-  assertInvariant,
-  counterOf,
-  encodeDesignatedLeader,
-  epochOf,
-  makeZxid,
-  OpCode,
-  PacketType,
-  PeerCapability,
-  type SessionId,
-  txnSession,
-  txnType,
-  type Zxid,
-} from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encodeDesignatedLeader, PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
+import { counterOf, epochOf, makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { LearnerView } from '../../engine/engine.ts'
 import type { ForwardedRequest, Proposal } from '../../engine/terms.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'

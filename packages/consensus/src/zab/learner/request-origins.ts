@@ -6,7 +6,7 @@
  * 2. A session's client is at the origin that last revalidated it or, if none has, at the first that claimed it. The leader sees all origins
  *    on this connection as one server, so it cannot detect that a session has moved between them.
  */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ForwardedRequest } from '../../engine/terms.ts'
 import { isTakeoverFence } from '../../parts/log/takeover-fence.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FastLeaderElection } from '@quorate/consensus'
-import { encodeElectionHello, type Notification, PeerState } from '@quorate/protocol'
+import { FastLeaderElection } from '../../../src/zab/election/fast-leader-election.ts'
+import { encodeElectionHello } from '@quorate/protocol/peer/election-hello'
+import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
 import * as fc from 'fast-check'
 import { Wire, WireLink } from './election-wire.ts'
 

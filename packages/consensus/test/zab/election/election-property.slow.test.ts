@@ -6,8 +6,9 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Vote } from '@quorate/consensus'
-import { makeZxid, type Notification, PeerState } from '@quorate/protocol'
+import type { Vote } from '../../../src/zab/election/vote.ts'
+import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import * as fc from 'fast-check'
 import { membershipOf } from '../../world/memberships.ts'
 import { ElectionWorld } from './election-world.ts'

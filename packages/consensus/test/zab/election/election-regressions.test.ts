@@ -1,7 +1,8 @@
 /** What went wrong in elections of Apache ZooKeeper, by the number of the issue. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid, type Notification, noVote, PeerState } from '@quorate/protocol'
+import { type Notification, noVote, PeerState } from '@quorate/protocol/peer/notification'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { membershipOf } from '../../world/memberships.ts'
 import { ElectionWorld, type ElectionWorldOptions, type WorldObserver } from './election-world.ts'
 

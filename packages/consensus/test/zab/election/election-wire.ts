@@ -1,14 +1,14 @@
 /** Election ports and the byte streams between them. Bytes, connects and closes take no time, but arrive only when the test lets events run. */
-import {
-  type Dialling,
-  type DialListener,
-  ElectionConnections,
-  type HostPort,
-  type MembershipStore,
-  type PeerLink,
-  type PeerLinkListener,
-} from '@quorate/consensus'
-import type { Notification } from '@quorate/protocol'
+import type { MembershipStore } from '../../../src/engine/engine-ports.ts'
+import type {
+  Dialling,
+  DialListener,
+  PeerLink,
+  PeerLinkListener,
+} from '../../../src/engine/peer-link.ts'
+import { ElectionConnections } from '../../../src/zab/election/election-connections.ts'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import type { Notification } from '@quorate/protocol/peer/notification'
 import { membershipOf, type MembershipShape, MemoryMemberships } from '../../world/memberships.ts'
 import { VirtualTime } from '../../world/virtual-time.ts'
 

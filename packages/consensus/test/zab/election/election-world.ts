@@ -5,15 +5,15 @@
  * 2. As between real servers, only the newest notification waits for a connection. A new connection starts with that one, or else with
  *    the last one sent.
  */
-import {
-  type ElectionHost,
-  type ElectionOptions,
-  type ElectionStart,
-  FastLeaderElection,
-  type Membership,
-  type Vote,
-} from '@quorate/consensus'
-import type { Notification } from '@quorate/protocol'
+import type { Membership } from '../../../src/quorum/membership.ts'
+import type {
+  ElectionHost,
+  ElectionOptions,
+  ElectionStart,
+} from '../../../src/zab/election/election-ports.ts'
+import { FastLeaderElection } from '../../../src/zab/election/fast-leader-election.ts'
+import type { Vote } from '../../../src/zab/election/vote.ts'
+import type { Notification } from '@quorate/protocol/peer/notification'
 import { MemoryNetwork, MemoryNode, pairOf } from '../../world/memory-network.ts'
 
 export interface WorldObserver {

@@ -1,8 +1,10 @@
 /** The rules of one server's election, against scripted notifications. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FastLeaderElection, zabDefaults, type ElectionStart } from '@quorate/consensus'
-import { type Notification, noVote, PeerState } from '@quorate/protocol'
+import type { ElectionStart } from '../../../src/zab/election/election-ports.ts'
+import { FastLeaderElection } from '../../../src/zab/election/fast-leader-election.ts'
+import { zabDefaults } from '../../../src/zab/zab-ports.ts'
+import { type Notification, noVote, PeerState } from '@quorate/protocol/peer/notification'
 import { membershipOf, MemoryMemberships } from '../../world/memberships.ts'
 import { VirtualTime } from '../../world/virtual-time.ts'
 import { z11, z12 } from '../../world/transactions.ts'

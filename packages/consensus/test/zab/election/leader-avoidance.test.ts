@@ -1,7 +1,7 @@
 /** Which failed leaders server 1 stops voting for. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { zabDefaults } from '@quorate/consensus'
+import { zabDefaults } from '../../../src/zab/zab-ports.ts'
 import { LeaderAvoidance, type RoleProgress } from '../../../src/zab/leader-avoidance.ts'
 
 type Attempt = [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
+import { parseMembership } from '../../../src/quorum/parse-membership.ts'
 import { beats, type Candidate } from '../../../src/zab/election/vote.ts'
 
 const lines = [1, 2, 3, 4].map((id) => `server.${id}=s${id}:2888:3888;2181`)

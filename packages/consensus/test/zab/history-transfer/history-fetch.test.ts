@@ -1,7 +1,9 @@
 /** Both ends of the transfer of a history to a prospective leader. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encodeAckEpoch, PacketType, PeerCapability, utf8Encode } from '@quorate/protocol'
+import { encodeAckEpoch, PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { membershipOf } from '../../world/memberships.ts'
 import { diskAt11, txnOf, z11, z12, z13, z20, z30 } from '../../world/transactions.ts'
 import { acceptEpoch, follow, introduce, RoleFixture, snapshotOf } from '../role-fixture.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { Prng } from '../../../../simulator/src/prng.ts'
 import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
 import { ensembleOf, settle, type Situation } from './interrupted-reconfiguration.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { ensembleOf, proposedAt, settle, type Situation } from './interrupted-reconfiguration.ts'
 
 const staggered: Situation = { active: [1, 2], proposed: [3], logLengthById: { 1: 2, 2: 1, 3: 3 } }

@@ -1,6 +1,6 @@
 /** The leader was lost during a reconfiguration, and the surviving servers hold different prefixes of its log. */
-import type { Proposal } from '@quorate/consensus'
-import { makeZxid } from '@quorate/protocol'
+import type { Proposal } from '../../../src/engine/terms.ts'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import type { MemoryServer } from '../../world/memory-server.ts'
 import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
 import { membershipOf } from '../../world/memberships.ts'

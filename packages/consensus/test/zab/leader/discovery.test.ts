@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { MajorityQuorums } from '@quorate/consensus'
-import { makeZxid } from '@quorate/protocol'
+import { MajorityQuorums } from '../../../src/quorum/quorum-system.ts'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { Discovery } from '../../../src/zab/leader/discovery.ts'
 
 function discoveryOf(voterIds: readonly number[] = [1, 2, 3]): Discovery {

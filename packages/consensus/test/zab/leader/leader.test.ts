@@ -1,15 +1,15 @@
 /** What a leader accepts from its learners, and what it sends to each kind. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { encode } from '@quorate/protocol/jute/codec'
 import {
-  encode,
   encodeAckEpoch,
   encodeLearnerInfo,
-  PacketType,
   PeerCapability,
   revalidationRequest,
-  type SessionId,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { unrequestedPing } from '../../../src/parts/liveness/touch-reports.ts'
 import { serverLine } from '../../world/memberships.ts'
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, test } from 'node:test'
-import { MajorityQuorums } from '@quorate/consensus'
+import { MajorityQuorums } from '../../../src/quorum/quorum-system.ts'
 import { LeadershipConfirmation } from '../../../src/zab/leader/leadership-confirmation.ts'
 import type { LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
 

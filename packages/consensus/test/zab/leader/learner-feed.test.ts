@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { PeerLink, ProposalReader } from '@quorate/consensus'
-import {
-  type JuteWriter,
-  makeZxid,
-  PacketType,
-  QuorumPacketSplitter,
-  type Zxid,
-} from '@quorate/protocol'
+import type { ProposalReader } from '../../../src/engine/engine-ports.ts'
+import type { PeerLink } from '../../../src/engine/peer-link.ts'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
+import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { LearnerFeed } from '../../../src/parts/catch-up/learner-feed.ts'
 import { type HandlerOwner, LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
 import { PacketChannel } from '../../../src/parts/peers/packet-channel.ts'

@@ -1,7 +1,7 @@
 /** Voters of a membership that was proposed and is not active, when the leader that proposed it is lost: both memberships are needed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
+import { parseMembership } from '../../../src/quorum/parse-membership.ts'
 import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
 import { membershipOf } from '../../world/memberships.ts'
 import { inEpoch1, txnOf, z11, z12, z13 } from '../../world/transactions.ts'

@@ -1,7 +1,8 @@
 /** What went wrong in leaders of Apache ZooKeeper, by the number of the issue, and why it can't here. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid, PacketType } from '@quorate/protocol'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { follow, RoleFixture } from '../role-fixture.ts'
 import {
   diskAt11,

@@ -1,7 +1,7 @@
 /** A leader with a learner that does not take what is sent to it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PacketType } from '@quorate/protocol'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { follow, RoleFixture } from '../role-fixture.ts'
 import { diskAt11, txnOf, z11, z20 } from '../../world/transactions.ts'
 

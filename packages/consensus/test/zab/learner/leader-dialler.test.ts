@@ -1,7 +1,7 @@
 /** How long a learner waits for a leader that does not lead. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid } from '@quorate/protocol'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { LeaderDialler } from '../../../src/zab/learner/leader-dialler.ts'
 import { MasterRotation } from '../../../src/zab/learner/master-rotation.ts'
 import { RoleLife } from '../../../src/parts/role-life.ts'

@@ -1,7 +1,7 @@
 /** A snapshot that arrives faster than the learner's disk takes it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PacketType } from '@quorate/protocol'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { acceptEpoch, RoleFixture, snapshotOf } from '../role-fixture.ts'
 import { txnOf, z11, z20 } from '../../world/transactions.ts'
 

@@ -5,10 +5,10 @@ import {
   decodeLearnerInfo,
   encodeAckEpoch,
   encodeDesignatedLeader,
-  PacketType,
   PeerCapability,
-  utf8Encode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { membershipOf } from '../../world/memberships.ts'
 import {
   diskAt11,

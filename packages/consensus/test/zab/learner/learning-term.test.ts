@@ -1,16 +1,16 @@
 /** What a follower hands on to its leader, for its own clients and for those of its observers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import {
   decodeRequestData,
-  encode,
-  OpCode,
-  PacketType,
-  QuorumPacketSplitter,
   readTouches,
   revalidationReply,
-  type SessionId,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
 import { takeoverFenceCxid } from '../../../src/parts/log/takeover-fence.ts'
 import { LearningTerm } from '../../../src/zab/learner/learning-term.ts'

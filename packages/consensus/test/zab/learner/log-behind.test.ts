@@ -1,7 +1,7 @@
 /** Servers whose own disk is far behind what the others have committed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PacketType } from '@quorate/protocol'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { transferLimitsOf } from '../../../src/engine/transfer-limits.ts'
 import {
   acceptEpoch,

@@ -1,23 +1,20 @@
 /** A follower that serves observers, and an observer that looks for one. What they say to each other is in the transcripts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode, sessionId } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
-  encode,
   encodeAckEpoch,
   encodeLearnerInfo,
-  JuteWriter,
-  OpCode,
-  PacketType,
   PeerCapability,
   revalidationReply,
   revalidationRequest,
-  type SessionId,
-  sessionId,
-  txn,
-  type TxnBody,
   writeRequestPacket,
-  type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { takeoverFenceCxid } from '../../../src/parts/log/takeover-fence.ts'
 import {
   acceptEpoch,

@@ -1,7 +1,10 @@
 /** What went wrong in learners of Apache ZooKeeper, by the number of the issue, and why it can't here. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteError, makeZxid, PacketType, utf8Encode } from '@quorate/protocol'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { acceptEpoch, RoleFixture, servingLearner, snapshotOf } from '../role-fixture.ts'
 import {
   diskAt11,

@@ -1,7 +1,8 @@
 /** How soon a learner gives up a leader that has gone silent, and how soon a leader steps down when no follower answers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PacketType, PeerCapability } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { acceptEpoch, follow, RoleFixture, servingLearner } from '../role-fixture.ts'
 import { diskAt11, z11, z20 } from '../../world/transactions.ts'
 

@@ -7,7 +7,7 @@ import type {
   AccessUser,
   GrantKey,
   GrantProposal,
-} from '@quorate/admin/contract'
+} from '@quorate/admin/v1/contract/access'
 import { Badge } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import type { IconName } from '../../components/icon.tsx'

@@ -1,5 +1,10 @@
 /** Who may use which subtree, and whether that is enforced. */
-import type { Access, AccessChange, AccessMode, AccessReport } from '@quorate/admin/contract'
+import type {
+  Access,
+  AccessChange,
+  AccessMode,
+  AccessReport,
+} from '@quorate/admin/v1/contract/access'
 import { useState } from 'preact/hooks'
 import { mayAdminister } from '../../api/identity.ts'
 import { useResource } from '../../api/use-resource.ts'

@@ -1,5 +1,5 @@
 /** The live clients that a change affects, or that lack a grant. */
-import type { AccessChange, AffectedClient } from '@quorate/admin/contract'
+import type { AccessChange, AffectedClient } from '@quorate/admin/v1/contract/access'
 import { Notice } from '../../components/states.tsx'
 import type { Column } from '../../components/table.tsx'
 import { UserText } from '../../components/user-text.tsx'

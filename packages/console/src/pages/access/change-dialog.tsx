@@ -1,5 +1,5 @@
 /** The form of one change to the access rules, and the server's answer to it. */
-import type { AccessChange } from '@quorate/admin/contract'
+import type { AccessChange } from '@quorate/admin/v1/contract/access'
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { request, type RequestOptions } from '../../api/request.ts'

@@ -1,5 +1,10 @@
 /** The changes that the page offers, each with its form and its request. */
-import type { AccessMode, AccessUser, GrantKey, GrantProposal } from '@quorate/admin/contract'
+import type {
+  AccessMode,
+  AccessUser,
+  GrantKey,
+  GrantProposal,
+} from '@quorate/admin/v1/contract/access'
 import { Field } from '../../components/field.tsx'
 import { Notice } from '../../components/states.tsx'
 import { UserText } from '../../components/user-text.tsx'

@@ -1,5 +1,5 @@
 /** How autopilot's states and decisions are named and coloured. Values from a later release are shown as they are. */
-import type { AutopilotDecision } from '@quorate/admin/contract'
+import type { AutopilotDecision } from '@quorate/admin/v1/contract/autopilot'
 import type { Tone } from '../../components/badge.tsx'
 
 export interface Look {

@@ -1,5 +1,5 @@
 /** What autopilot is doing, how it sees the members, and what it has decided. */
-import type { Autopilot } from '@quorate/admin/contract'
+import type { Autopilot } from '@quorate/admin/v1/contract/autopilot'
 import { ensemble } from '../../api/ensemble.ts'
 import { useResource } from '../../api/use-resource.ts'
 import { Card } from '../../components/card.tsx'

@@ -1,4 +1,4 @@
-import type { AutopilotDecision, AutopilotMember } from '@quorate/admin/contract'
+import type { AutopilotDecision, AutopilotMember } from '@quorate/admin/v1/contract/autopilot'
 import { ensemble } from '../../api/ensemble.ts'
 import { href } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'

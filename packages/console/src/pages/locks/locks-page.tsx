@@ -1,5 +1,5 @@
 /** The locks in a subtree, each with its holders and its queue: `#/locks?path=/app`. */
-import type { Lock, LockContender, LockList } from '@quorate/admin/contract'
+import type { Lock, LockContender, LockList } from '@quorate/admin/v1/contract/locks'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { startPath } from '../../api/grants.ts'

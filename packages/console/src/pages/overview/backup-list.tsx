@@ -1,5 +1,5 @@
 /** The times that each scheduled backup can restore. */
-import type { BackupList as List } from '@quorate/admin/contract'
+import type { BackupList as List } from '@quorate/admin/v1/contract/backups'
 import { useResource } from '../../api/use-resource.ts'
 import { Card } from '../../components/card.tsx'
 import { Dialog } from '../../components/dialog.tsx'

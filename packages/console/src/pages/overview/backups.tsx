@@ -1,5 +1,5 @@
 /** The schedule of backups, the last good one, and an administrator's control to take one now. */
-import type { Backups } from '@quorate/admin/contract'
+import type { Backups } from '@quorate/admin/v1/contract/backups'
 import { useState } from 'preact/hooks'
 import { mayAdminister } from '../../api/identity.ts'
 import { request } from '../../api/request.ts'

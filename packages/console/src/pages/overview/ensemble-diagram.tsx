@@ -1,5 +1,5 @@
 /** The servers on a ring, with a line from the leader to each of the others. A server keeps its place when its role changes. */
-import type { Ensemble, EnsembleMember } from '@quorate/admin/contract'
+import type { Ensemble, EnsembleMember } from '@quorate/admin/v1/contract/ensemble'
 import { iconPaths } from '../../components/icon.tsx'
 import { formatCompact } from '../../format/format.ts'
 import { isServing, roleLooks, serverName } from '../../format/roles.ts'

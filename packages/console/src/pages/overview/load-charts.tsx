@@ -1,5 +1,5 @@
 /** Live charts of the requests, latency and sessions of all members. */
-import type { MemberLoad, Series } from '@quorate/admin/contract'
+import type { MemberLoad, Series } from '@quorate/admin/v1/contract/series'
 import { Notice } from '../../components/states.tsx'
 import { type ChartLine, TimeChart } from '../../components/time-chart.tsx'
 import { formatCompact, formatDuration } from '../../format/format.ts'

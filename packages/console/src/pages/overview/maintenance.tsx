@@ -1,5 +1,6 @@
 /** An administrator's controls for planned maintenance. A server drains only itself, so other servers are drained in their own consoles. */
-import type { Drain, EnsembleMember, Transfer } from '@quorate/admin/contract'
+import type { EnsembleMember } from '@quorate/admin/v1/contract/ensemble'
+import type { Drain, Transfer } from '@quorate/admin/v1/contract/maintenance'
 import { useState } from 'preact/hooks'
 import { ensemble } from '../../api/ensemble.ts'
 import { request } from '../../api/request.ts'

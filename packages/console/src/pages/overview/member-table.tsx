@@ -1,4 +1,5 @@
-import type { Ensemble, EnsembleMember, MemberLoad } from '@quorate/admin/contract'
+import type { Ensemble, EnsembleMember } from '@quorate/admin/v1/contract/ensemble'
+import type { MemberLoad } from '@quorate/admin/v1/contract/series'
 import { consoleLink } from '../../api/consoles.ts'
 import { mayAdminister } from '../../api/identity.ts'
 import { href } from '../../app/router.ts'

@@ -1,6 +1,7 @@
 /** The ensemble at a glance: its members, their recent load, and the backups. */
 import './overview.css'
-import type { Drain, Series } from '@quorate/admin/contract'
+import type { Drain } from '@quorate/admin/v1/contract/maintenance'
+import type { Series } from '@quorate/admin/v1/contract/series'
 import { ensemble } from '../../api/ensemble.ts'
 import { mayAdminister } from '../../api/identity.ts'
 import { type Resource, useResource } from '../../api/use-resource.ts'

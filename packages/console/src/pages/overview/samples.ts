@@ -1,5 +1,5 @@
 /** The samples behind the live charts. */
-import type { Series } from '@quorate/admin/contract'
+import type { Series } from '@quorate/admin/v1/contract/series'
 
 export type Sample = Series['samples'][number]
 

@@ -1,5 +1,5 @@
 /** The control to move a unit to another group. The server decides who may use it. */
-import type { PartitionGroup, PartitionPlace } from '@quorate/admin/contract'
+import type { PartitionGroup, PartitionPlace } from '@quorate/admin/v1/contract/partitions'
 import { useState } from 'preact/hooks'
 import { request } from '../../api/request.ts'
 import { Confirmation } from '../../components/confirmation.tsx'

@@ -4,7 +4,7 @@ import type {
   PartitionGroup,
   PartitionPlace,
   PartitionUnit,
-} from '@quorate/admin/contract'
+} from '@quorate/admin/v1/contract/partitions'
 import { isReadOnly } from '../../api/identity.ts'
 import { Badge, type Tone } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'

@@ -1,6 +1,10 @@
 /** The groups of a partitioned ensemble, their units, and what the balancer has decided. */
 import './partitions.css'
-import type { PartitionPlace, Partitions, PartitionUnitPage } from '@quorate/admin/contract'
+import type {
+  PartitionPlace,
+  Partitions,
+  PartitionUnitPage,
+} from '@quorate/admin/v1/contract/partitions'
 import { useState } from 'preact/hooks'
 import { useResource } from '../../api/use-resource.ts'
 import { Card } from '../../components/card.tsx'

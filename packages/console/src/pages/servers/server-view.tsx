@@ -1,5 +1,9 @@
 /** One server: its version, resources, certificates, warnings and settings. */
-import type { ServerDifference, ServerEntry, ServerProfile } from '@quorate/admin/contract'
+import type {
+  ServerDifference,
+  ServerEntry,
+  ServerProfile,
+} from '@quorate/admin/v1/contract/servers'
 import { useState } from 'preact/hooks'
 import { identity } from '../../api/identity.ts'
 import { Badge } from '../../components/badge.tsx'

@@ -1,5 +1,5 @@
 /** How a server's name, role, resources and certificates are shown. */
-import type { EnsembleMember } from '@quorate/admin/contract'
+import type { EnsembleMember } from '@quorate/admin/v1/contract/ensemble'
 import { ensemble } from '../../api/ensemble.ts'
 import { Badge } from '../../components/badge.tsx'
 import { RoleBadge } from '../../components/role-badge.tsx'

@@ -1,5 +1,5 @@
 /** The servers side by side, or the one that the address names: `#/servers?id=2`. */
-import type { ServerDifference, ServerEntry, Servers } from '@quorate/admin/contract'
+import type { ServerDifference, ServerEntry, Servers } from '@quorate/admin/v1/contract/servers'
 import { useResource } from '../../api/use-resource.ts'
 import { href, route } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'

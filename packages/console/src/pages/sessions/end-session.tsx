@@ -1,5 +1,5 @@
 /** An administrator's control to end a session. */
-import type { SessionDetail } from '@quorate/admin/contract'
+import type { SessionDetail } from '@quorate/admin/v1/contract/sessions'
 import { useState } from 'preact/hooks'
 import { request } from '../../api/request.ts'
 import { Button } from '../../components/button.tsx'

@@ -1,5 +1,5 @@
 /** One session: its ephemeral nodes and watches while it is live, and the cause once it has ended. */
-import type { SessionDetail, SessionEnd, SessionWatch } from '@quorate/admin/contract'
+import type { SessionDetail, SessionEnd, SessionWatch } from '@quorate/admin/v1/contract/sessions'
 import type { ComponentChildren } from 'preact'
 import { mayAdminister } from '../../api/identity.ts'
 import { useResource } from '../../api/use-resource.ts'

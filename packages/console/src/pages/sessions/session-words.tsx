@@ -1,5 +1,5 @@
 /** How the state of a session, its server and the cause of its end are named. */
-import type { Session, SessionEndCause } from '@quorate/admin/contract'
+import type { Session, SessionEndCause } from '@quorate/admin/v1/contract/sessions'
 import { consoleLink } from '../../api/consoles.ts'
 import { ensemble } from '../../api/ensemble.ts'
 import { Badge, type Tone } from '../../components/badge.tsx'

@@ -1,5 +1,5 @@
 /** The list of sessions, or the one that the address names: `#/sessions?id=0x1`. */
-import type { Session, SessionPage } from '@quorate/admin/contract'
+import type { Session, SessionPage } from '@quorate/admin/v1/contract/sessions'
 import { useState } from 'preact/hooks'
 import { useResource } from '../../api/use-resource.ts'
 import { href, navigate, route } from '../../app/router.ts'

@@ -1,5 +1,6 @@
 /** One lane per server with its roles over time, below a lane of events. */
-import type { MemberRole, RoleSpan, Timeline } from '@quorate/admin/contract'
+import type { MemberRole } from '@quorate/admin/v1/contract/ensemble'
+import type { RoleSpan, Timeline } from '@quorate/admin/v1/contract/timeline'
 import { useRef } from 'preact/hooks'
 import { useWidth } from '../../components/use-width.ts'
 import { formatDate, formatDuration, formatTime } from '../../format/format.ts'

@@ -1,13 +1,13 @@
 /** Turns a timeline into one list of events with a description each. */
 import type {
   Election,
+  ForgottenSubtree,
   LargeDelete,
   MembershipChange,
   RoleSpan,
   Stall,
   Timeline,
-} from '@quorate/admin/contract'
-import type { ForgottenSubtree } from '@quorate/admin/internal'
+} from '@quorate/admin/v1/contract/timeline'
 import type { Tone } from '../../components/badge.tsx'
 import { formatPlural } from '../../format/format.ts'
 

@@ -1,6 +1,6 @@
 /** The roles of the servers over time, and the events that changed them. */
 import './timeline.css'
-import type { Timeline } from '@quorate/admin/contract'
+import type { Timeline } from '@quorate/admin/v1/contract/timeline'
 import { useState } from 'preact/hooks'
 import { ensemble } from '../../api/ensemble.ts'
 import { openSignIn } from '../../api/identity.ts'

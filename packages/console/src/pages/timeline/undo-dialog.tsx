@@ -1,5 +1,6 @@
 /** Previews the undo of a large delete, runs it, and shows the outcome. */
-import type { LargeDelete, Undo } from '@quorate/admin/contract'
+import type { LargeDelete } from '@quorate/admin/v1/contract/timeline'
+import type { Undo } from '@quorate/admin/v1/contract/undo'
 import { useState } from 'preact/hooks'
 import { isReadOnly } from '../../api/identity.ts'
 import { request } from '../../api/request.ts'

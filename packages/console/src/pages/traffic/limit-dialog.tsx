@@ -1,5 +1,5 @@
 /** The form that sets or replaces a limit. */
-import type { LimitSetting, LimitSubject, StoredLimit } from '@quorate/admin/contract'
+import type { LimitSetting, LimitSubject, StoredLimit } from '@quorate/admin/v1/contract/traffic'
 import { useState } from 'preact/hooks'
 import { request } from '../../api/request.ts'
 import { Confirmation } from '../../components/confirmation.tsx'

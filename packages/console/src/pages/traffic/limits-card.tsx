@@ -1,5 +1,5 @@
 /** The limits with their current use, and the controls to change them. */
-import type { LimitInUse, LimitList, LimitSubject } from '@quorate/admin/contract'
+import type { LimitInUse, LimitList, LimitSubject } from '@quorate/admin/v1/contract/traffic'
 import { useState } from 'preact/hooks'
 import { mayAdminister } from '../../api/identity.ts'
 import { request } from '../../api/request.ts'

@@ -8,7 +8,7 @@ import type {
   Traffic,
   TrafficQuery,
   TrafficRates,
-} from '@quorate/admin/contract'
+} from '@quorate/admin/v1/contract/traffic'
 import { useState } from 'preact/hooks'
 import { identity, mayAdminister } from '../../api/identity.ts'
 import { useResource } from '../../api/use-resource.ts'

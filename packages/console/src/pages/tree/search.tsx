@@ -1,5 +1,5 @@
 /** Searches names and values, or goes to a path. The address holds the search, so that it can be shared. */
-import type { SearchResult } from '@quorate/admin/contract'
+import type { SearchResult } from '@quorate/admin/v1/contract/search'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useResource } from '../../api/use-resource.ts'
 import { href, navigate } from '../../app/router.ts'

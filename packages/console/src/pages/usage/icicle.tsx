@@ -1,5 +1,5 @@
 /** An icicle chart: each subtree is a box below its parent, as wide as its share. The boxes are links, so the keyboard reaches them. */
-import type { SubtreeUsage } from '@quorate/admin/contract'
+import type { SubtreeUsage } from '@quorate/admin/v1/contract/tree-usage'
 import { useRef } from 'preact/hooks'
 import { href } from '../../app/router.ts'
 import { useWidth } from '../../components/use-width.ts'

@@ -1,4 +1,4 @@
-import type { TreeUsageQuery } from '@quorate/admin/contract'
+import type { TreeUsageQuery } from '@quorate/admin/v1/contract/tree-usage'
 import { formatBytes, formatCount } from '../../format/format.ts'
 
 export interface Measure {

@@ -1,6 +1,6 @@
 /** What takes up the tree, as a picture and a table: `#/usage?path=/app&sort=bytes`. */
 import './usage.css'
-import type { SubtreeUsage, TreeUsage } from '@quorate/admin/contract'
+import type { SubtreeUsage, TreeUsage } from '@quorate/admin/v1/contract/tree-usage'
 import { startPath } from '../../api/grants.ts'
 import { useResource } from '../../api/use-resource.ts'
 import { href, navigate, route } from '../../app/router.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Series } from '@quorate/admin/contract'
+import type { Series } from '@quorate/admin/v1/contract/series'
 import { appendSamples, withGaps } from '../../../src/pages/overview/samples.ts'
 
 function seriesAt(...seconds: readonly number[]): Series {

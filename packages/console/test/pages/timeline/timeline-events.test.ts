@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Election, Timeline } from '@quorate/admin/contract'
+import type { Election, Timeline } from '@quorate/admin/v1/contract/timeline'
 import { eventsOf } from '../../../src/pages/timeline/timeline-events.ts'
 
 const empty: Timeline = {

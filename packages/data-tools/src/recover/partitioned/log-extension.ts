@@ -1,7 +1,9 @@
 /** Appends the repairs to the log of a stopped replica, after the transactions that it lacks of its group's best history. */
 import { rmSync } from 'node:fs'
-import { listLogs, LogError, settleTail, versionDirectory } from '@quorate/log'
-import { unlessThrown } from '@quorate/protocol/internal'
+import { listLogs, versionDirectory } from '@quorate/log/disk/data-directories'
+import { LogError } from '@quorate/log/log-error'
+import { settleTail } from '@quorate/log/txn-log/torn-tail'
+import { unlessThrown } from '@quorate/protocol/platform/if-readable'
 import { toolDisk } from '../../files/tool-disk.ts'
 import { logAfter, type LoggedTransaction, step, writeLogFile } from '../../history/log-file.ts'
 import type { Survivor } from '../survivor.ts'

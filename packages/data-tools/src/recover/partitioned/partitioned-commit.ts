@@ -6,9 +6,13 @@
  *    or finds all repairs written.
  * 3. The root group's log is written last. Until then, a repeated command reports the same lost units.
  */
-import { isPartitioned, rethrow, versionDirectory, writePartitionMarker } from '@quorate/log'
-import { encode, makeZxid, type SessionId, txn, type TxnBody } from '@quorate/protocol'
-import { memberHardState } from '@quorate/server'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { isPartitioned, writePartitionMarker } from '@quorate/log/disk/partition-marker'
+import { rethrow } from '@quorate/log/disk/steps'
+import { encode } from '@quorate/protocol/jute/codec'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
+import { memberHardState } from '@quorate/consensus/engine/hard-state'
 import type { Change } from '../../commit/commit.ts'
 import { ReplicaFiles } from '../../commit/replica-files.ts'
 import { toolDisk } from '../../files/tool-disk.ts'

@@ -6,16 +6,18 @@
  * an election may drop or revive transactions at the end of a log. So a quorum of such a group gets the best history and the repairs in a
  * new epoch, unless the group needs no repair and all its members have the same history.
  */
-import { pendingReceivedState, versionDirectory } from '@quorate/log'
-import { type GroupId, type GroupRecord, rootGroup, TreePlacement } from '@quorate/partition'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { pendingReceivedState } from '@quorate/log/transfer/received-state'
+import { type GroupId, type GroupRecord, rootGroup } from '@quorate/partition/model/records'
+import { TreePlacement } from '@quorate/partition/rules/tree-placement'
+import type { GroupOutline } from '@quorate/partition/recovery/group-outline'
 import {
-  type GroupOutline,
   planRepairs,
   type RepairPlan,
   type SurvivingGroup,
   type UnitRepair,
-} from '@quorate/partition/internal'
-import { epochOf, makeZxid } from '@quorate/protocol'
+} from '@quorate/partition/recovery/repair-plan'
+import { epochOf, makeZxid } from '@quorate/protocol/txn/zxid'
 import { toolDisk } from '../../files/tool-disk.ts'
 import { hasSameHistory } from '../new-membership.ts'
 import { RecoverError } from '../recover-error.ts'

@@ -2,9 +2,9 @@
  * While a commit changes the groups one after another, they do not agree. A file in each survivor's `groups` folder keeps the server from
  * starting meanwhile. It lists the IDs of the survivors, one per line.
  */
-import { rethrow } from '@quorate/log'
-import { blockingConfigurationDisk as disk } from '@quorate/server'
-import { recoveryGuardPath } from '@quorate/server/internal'
+import { rethrow } from '@quorate/log/disk/steps'
+import { blockingConfigurationDisk as disk } from '@quorate/server/membership-store/configuration-disk'
+import { recoveryGuardPath } from '@quorate/server/storage/partition-check'
 import { writeText } from '../../commit/replica-files.ts'
 import { toolDisk } from '../../files/tool-disk.ts'
 import { RecoverError } from '../recover-error.ts'

@@ -6,7 +6,7 @@
  * 2. While the newest snapshot file is not a marker, that file is authoritative and the store is ignored. After a crash during a migration
  *    or an installation, the next start therefore just repeats it.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { indexAt } from '../../directory/inventory.ts'
 import {
   listLogs,

@@ -1,6 +1,6 @@
 /** Converts a directory from format 2 to format 1, which Apache ZooKeeper reads. After a crash, running it again completes it. */
-import type { Zxid } from '@quorate/protocol'
-import { StoredImage } from '@quorate/tree'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { StoredImage } from '@quorate/tree/stored/stored-image'
 import { versionDirectory } from '../../disk/data-directories.ts'
 import type { Done } from '../../disk/disk.ts'
 import { handOver, inSteps, type Step } from '../../disk/steps.ts'

@@ -1,6 +1,7 @@
 /** A store that is being filled from a snapshot, beside the current one. */
-import type { Zxid } from '@quorate/protocol'
-import { type KeyValueStore, StoreBuilder, type StoreDone } from '@quorate/tree'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { StoreBuilder } from '@quorate/tree/stored/build/store-builder'
+import type { KeyValueStore, StoreDone } from '@quorate/tree/stored/ports/key-value-store'
 import type { Done } from '../../disk/disk.ts'
 import type { LoadPacing } from '../sliced-load.ts'
 import { delegatingStore, storeFailed, type StoreLocation } from './open-store.ts'

@@ -1,14 +1,10 @@
 /** An open store with the tree on top of it, and the classification of its errors. */
-import { InvariantError } from '@quorate/protocol'
-import {
-  type KeyValueReader,
-  type KeyValueStore,
-  type StoreDirectory,
-  Tree,
-  TreeError,
-  type TreeOptions,
-  type TreeStorage,
-} from '@quorate/tree'
+import { InvariantError } from '@quorate/protocol/platform/invariant'
+import type { TreeStorage } from '@quorate/tree/stored/cache/tree-storage'
+import type { KeyValueReader, KeyValueStore } from '@quorate/tree/stored/ports/key-value-store'
+import type { StoreDirectory } from '@quorate/tree/stored/ports/store-directory'
+import { Tree, type TreeOptions } from '@quorate/tree/tree'
+import { TreeError } from '@quorate/tree/tree-error'
 import type { Disk, Done } from '../../disk/disk.ts'
 import { asError, LogError } from '../../log-error.ts'
 

@@ -8,7 +8,7 @@
  *
  * A start that finds the marker goes on with step 3 if the current store has that checkpoint, and otherwise removes the marker.
  */
-import { formatZxid } from '@quorate/protocol'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import { versionDirectory } from '../../disk/data-directories.ts'
 import type { Done } from '../../disk/disk.ts'
 import { inSteps } from '../../disk/steps.ts'

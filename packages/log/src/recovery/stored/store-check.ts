@@ -2,7 +2,11 @@
  * Finds damage in a store. A start reads little of the store, so it would miss the damage that stopped the previous process. That
  * process therefore leaves a file, and the next start reads everything.
  */
-import { keyLengthMax, type KeyValueReader, type KeyValueStore } from '@quorate/tree'
+import {
+  keyLengthMax,
+  type KeyValueReader,
+  type KeyValueStore,
+} from '@quorate/tree/stored/ports/key-value-store'
 import { versionDirectory } from '../../disk/data-directories.ts'
 import { loadSliceBytesDefault, type SlicedLoad } from '../sliced-load.ts'
 import type { StoreLocation } from './open-store.ts'

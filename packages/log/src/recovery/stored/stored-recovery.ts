@@ -7,8 +7,11 @@
  *
  * If the store cannot be read, each checkpoint is read in full, newest first, and the first intact one replaces it.
  */
-import { assertInvariant, counterOf, formatZxid, type Zxid } from '@quorate/protocol'
-import { type KeyValueStore, readTreeRecord, type TreeLoader } from '@quorate/tree'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { counterOf, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
+import { readTreeRecord } from '@quorate/tree/stored/format/tree-record'
+import type { KeyValueStore } from '@quorate/tree/stored/ports/key-value-store'
 import { listSnapshots, versionDirectory } from '../../disk/data-directories.ts'
 import type { Done } from '../../disk/disk.ts'
 import { handOver, inSteps, type Step } from '../../disk/steps.ts'

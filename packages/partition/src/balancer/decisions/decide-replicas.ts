@@ -8,7 +8,7 @@
  * 2. A server is a host for as long as it is in the group's configuration.
  * 3. While no server's health changes, a finite number of steps leads to none.
  */
-import { sparesNeeded } from '@quorate/consensus/internal'
+import { sparesNeeded } from '@quorate/consensus/quorum/health'
 import type { GroupRecord } from '../../model/records.ts'
 import { byHostedCount, hostedCount } from '../choose-hosts.ts'
 import type { HostingStep, Obstacle } from './step.ts'

@@ -1,5 +1,5 @@
 /** Runs the recorded moves, and cleans up after abandoned ones. Each kind of move has its own limit, so that no kind can keep another waiting. */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { type GroupId, type Move, rootGroup } from '../../model/records.ts'
 import { type ControlParts, defaultRetry } from '../control-parts.ts'
 import { Mover } from './mover.ts'

@@ -6,7 +6,8 @@
  * 3. It commits only if source and target have the same digest, and every owner of an ephemeral is open and attached to the target.
  * 4. It freezes the source only while the target is at least as durable.
  */
-import { assertInvariant, formatSessionId } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import { moveObstacle } from '../../health/ensemble-health.ts'
 import type { Attempt, CallName, Calls, SessionKey } from '../../model/commands.ts'
 import { type GroupId, type Move, rootGroup, type StatZxid } from '../../model/records.ts'

@@ -1,5 +1,6 @@
 /** Carries the pages of one export to the target of a move, with a few imports in flight. */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Attempt, Calls } from '../../model/commands.ts'
 import type { Move, StatZxid } from '../../model/records.ts'
 import { type RetryOptions, StepFailed } from '../caller.ts'

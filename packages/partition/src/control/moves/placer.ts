@@ -5,8 +5,9 @@
  * It looks at a unit when its top node, its quota or its record has changed. It walks all units only at the start of a term and when
  * the set of open groups changes, in slices and after the units that have changed.
  */
-import { utf8Decode } from '@quorate/protocol'
-import { absent, type Tree } from '@quorate/tree'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { moveObstacle } from '../../health/ensemble-health.ts'
 import { type GroupId, rootGroup, type UnitRecord } from '../../model/records.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'

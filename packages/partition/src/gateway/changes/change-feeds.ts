@@ -4,8 +4,9 @@
  * 1. A listener is called after every change in its group that may concern its subject, and whenever the group is available again.
  * 2. The feed's position includes each change for which the calls have begun. So a read that a listener starts can tell whether it has reached that change.
  */
-import { isAtOrBelow } from '@quorate/protocol/internal'
-import { type ChangeLimits, WaitLimits } from '@quorate/replica/internal'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import type { ChangeLimits } from '@quorate/replica/change-streams/serving/change-source'
+import { WaitLimits } from '@quorate/replica/change-streams/serving/wait-limits'
 import type { GroupPosition } from '../../model/change-queries.ts'
 import type { Outcome } from '../../model/commands.ts'
 import type { GroupId } from '../../model/records.ts'

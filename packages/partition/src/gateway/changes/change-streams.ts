@@ -6,24 +6,20 @@
  *    connection.
  * 2. Only a few pages are in preparation at once, and none is begun while the client does not read its output.
  */
-import type { Appointment } from '@quorate/consensus'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import {
-  bytesEqual,
-  type ChangePage,
   changePage,
+  type ChangePage,
   ChangePageFlag,
   ChangeRequestFlag,
   type ChangesRequest,
   ChangeStatus,
-  ErrorCode,
-} from '@quorate/protocol'
-import {
-  changeLimitDefaults,
-  mayResume,
-  openEnvelope,
-  type Waiter,
-  type WaitLimits,
-} from '@quorate/replica/internal'
+} from '@quorate/protocol/client/change-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import { changeLimitDefaults } from '@quorate/replica/change-streams/serving/change-source'
+import { mayResume, openEnvelope } from '@quorate/replica/change-streams/serving/past-guard'
+import type { Waiter, WaitLimits } from '@quorate/replica/change-streams/serving/wait-limits'
 import type { GroupPosition } from '../../model/change-queries.ts'
 import { ownerOf } from '../../model/owners.ts'
 import type { GroupId } from '../../model/records.ts'

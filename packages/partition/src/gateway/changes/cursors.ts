@@ -8,22 +8,16 @@
  *
  * The replica's `past-guard.ts` puts a signature before the cursor of a stream.
  */
-import {
-  buffer,
-  byte,
-  ChangeStatus,
-  type Codec,
-  int,
-  isValidPath,
-  JuteError,
-  JuteReader,
-  JuteWriter,
-  long,
-  record,
-  utf8Encode,
-} from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
-import { type CursorReach, readHistoryCursor } from '@quorate/replica/internal'
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
+import { isValidPath } from '@quorate/protocol/client/path'
+import { buffer, byte, type Codec, int, long, record } from '@quorate/protocol/jute/codec'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import { readHistoryCursor } from '@quorate/replica/change-streams/serving/cursor'
+import type { CursorReach } from '@quorate/replica/change-streams/serving/past-guard'
 import type { GroupPosition } from '../../model/change-queries.ts'
 import type { GroupId, StatZxid } from '../../model/records.ts'
 import type { Subject } from './subject.ts'

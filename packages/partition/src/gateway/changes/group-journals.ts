@@ -4,13 +4,11 @@
  * 1. A page with changes of a unit that has left since is used only once the groups that have had the unit have reported the nodes'
  *    latest ACLs. If one of them no longer knows, the page counts as expired. If one was recovered while it had the unit, it is foreign.
  */
-import { type Acl, ChangeStatus } from '@quorate/protocol'
-import {
-  type LatestNode,
-  forgottenBoundsOf,
-  type PastBounds,
-  pastBoundsOf,
-} from '@quorate/replica/internal'
+import type { Acl } from '@quorate/protocol/client/acl'
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
+import { forgottenBoundsOf } from '@quorate/replica/access/forgotten-paths'
+import { type PastBounds, pastBoundsOf } from '@quorate/replica/access/past-bounds'
+import type { LatestNode } from '@quorate/replica/change-streams/serving/change-source'
 import type {
   ArrivalMarker,
   ChangeQueries,

@@ -4,15 +4,13 @@ import {
   ChangePageFlag,
   type ChangeRecord,
   ChangeStatus,
-  JuteWriter,
-  utf8Decode,
-} from '@quorate/protocol'
-import {
-  changeLimitDefaults,
-  type CursorSigner,
-  readCursor,
-  signedHead,
-} from '@quorate/replica/internal'
+} from '@quorate/protocol/client/change-records'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import { changeLimitDefaults } from '@quorate/replica/change-streams/serving/change-source'
+import { readCursor } from '@quorate/replica/change-streams/serving/cursor'
+import type { CursorSigner } from '@quorate/replica/change-streams/serving/cursor-signer'
+import { signedHead } from '@quorate/replica/change-streams/serving/past-guard'
 import { groupBeginning, type GroupPosition } from '../../model/change-queries.ts'
 import type { GroupId, StatZxid } from '../../model/records.ts'
 import type { GatewayOptions } from '../gateway-parts.ts'

@@ -6,18 +6,18 @@ import {
   ChangeScope,
   ChangeStatus,
   ChangeType,
-  ErrorCode,
-  getDataResponse,
-  type HistoryPage,
   historyPage,
+  type HistoryPage,
   type HistoryRecord,
   type HistoryRequest,
-  JuteReader,
-  OpCode,
-  pathWatchRequest,
-  type SessionId,
-} from '@quorate/protocol'
-import { encodeHistoryCursor as encodeGroupCursor, mayReadHistory } from '@quorate/replica/internal'
+} from '@quorate/protocol/client/change-records'
+import { getDataResponse, pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { encodeHistoryCursor as encodeGroupCursor } from '@quorate/replica/change-streams/serving/cursor'
+import { mayReadHistory } from '@quorate/replica/change-streams/serving/past-guard'
 import type { ArrivalMarker, ChangeQueries, Placed } from '../../model/change-queries.ts'
 import { ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'

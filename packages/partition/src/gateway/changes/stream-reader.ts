@@ -8,7 +8,8 @@
  *    unchanged, so every name that the listing has passed over is either absent at that position or delivered as a later change.
  * 4. A page is caught up only if each group has been read to its end after a barrier that follows the connection's earlier replies.
  */
-import { changePage, ChangePageFlag, ChangeStatus, JuteReader } from '@quorate/protocol'
+import { changePage, ChangePageFlag, ChangeStatus } from '@quorate/protocol/client/change-records'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import {
   type ChangeQueries,
   endOfUnit,

@@ -1,5 +1,7 @@
 /** The nodes that a stream or a history covers, and where they lie. */
-import { ChangeScope, isValidPath, utf8Encode } from '@quorate/protocol'
+import { ChangeScope } from '@quorate/protocol/client/change-records'
+import { isValidPath } from '@quorate/protocol/client/path'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'
 
 export interface Subject {

@@ -1,15 +1,14 @@
 /** A page of a subtree's history from one group. The client begins with the root group, and reads each group that a page names. */
+import { ChangeScope, ChangeStatus } from '@quorate/protocol/client/change-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
-  ChangeScope,
-  ChangeStatus,
-  decode,
   emptySubtreePage,
-  ErrorCode,
   type SubtreeHistoryRequest,
   subtreePage,
   wantedCountMax,
-} from '@quorate/protocol'
-import { mayReadHistory } from '@quorate/replica/internal'
+} from '@quorate/protocol/client/subtree-records'
+import { decode } from '@quorate/protocol/jute/codec'
+import { mayReadHistory } from '@quorate/replica/change-streams/serving/past-guard'
 import { overlaps } from '../../model/owners.ts'
 import { rootGroup } from '../../model/records.ts'
 import type { ClientSession } from '../connection/client-session.ts'

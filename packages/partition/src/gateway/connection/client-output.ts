@@ -9,27 +9,20 @@
  * 3. Nothing is added to the output after the decision to close the connection.
  * 4. Consecutive frames of a lane's run are copied together, before any other output and before the run ends.
  */
-import {
-  type EventType,
-  KeeperState,
-  utf8Decode,
-  watcherEvent,
-  assertInvariant,
-  ErrorCode,
-  JuteWriter,
-  OpCode,
-  type PushedChangePage,
-  pushedChangePage,
-  readInt32,
-  readLong,
-  replyHeader,
-  replyHeaderLength,
-  writeInt32,
-  writeLong,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
-import { type FrontConnection, operationOf, substituteErrors } from '@quorate/replica/internal'
+import { pushedChangePage, type PushedChangePage } from '@quorate/protocol/client/change-records'
+import { watcherEvent } from '@quorate/protocol/client/client-records'
+import { replyHeader, replyHeaderLength } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { type EventType, KeeperState } from '@quorate/protocol/client/watch-event'
+import { readInt32, readLong, writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { FrontConnection } from '@quorate/replica/front/front-connection'
+import { operationOf } from '@quorate/replica/front/operations'
+import { substituteErrors } from '@quorate/replica/keeper/clickhouse-errors'
 import type { Checkpoint } from '../../model/records.ts'
 import { eventTypeOf, replyFrame, eventPathAt, zxidAt } from '../routing/frames.ts'
 import type { Request } from '../routing/request.ts'

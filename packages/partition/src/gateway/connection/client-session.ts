@@ -9,26 +9,24 @@
  * 3. A resumed session is served only after all its groups have fenced its earlier connections.
  * 4. `close` and `drop` only record the decision and stop the tasks. The connection releases everything else at the end of the event.
  */
-import type { LogCode } from '@quorate/consensus'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import {
-  assertInvariant,
   Capability,
   connectRequest,
   type ConnectRequest,
   connectResponse,
   type ConnectResponse,
-  decode,
-  encode,
-  ErrorCode,
-  formatSessionId,
-  OpCode,
   requestHeader,
-  type SessionId,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
-import { dropReport, type FrontConnection, unlessMalformed } from '@quorate/replica/internal'
-import { type Identity, ipIdentity, isAgent, outcomesPerSession } from '@quorate/tree'
+} from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { dropReport, type FrontConnection } from '@quorate/replica/front/front-connection'
+import { unlessMalformed } from '@quorate/replica/malformed-record'
+import { type Identity, ipIdentity, isAgent } from '@quorate/tree/acl/identity'
+import { outcomesPerSession } from '@quorate/tree/outcomes/outcome-rings'
 import { closeSession } from '../../control/close-session.ts'
 import type { CallName, Calls, Outcome, Refusal, SessionKey } from '../../model/commands.ts'
 import { isGroupKnown } from '../../model/owners.ts'

@@ -7,15 +7,12 @@
  * 4. While a lane returns to this server's replica, only pings are taken, for at most a quarter of the session timeout.
  * 5. Whatever makes the gateway hold a request or its reply, the client gets heartbeats until its next reply.
  */
-import {
-  assertInvariant,
-  changesRequest,
-  ErrorCode,
-  getAclResponse,
-  OpCode,
-  readInt32,
-  writeLong,
-} from '@quorate/protocol'
+import { changesRequest } from '@quorate/protocol/client/change-records'
+import { getAclResponse } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { LaneError } from '../../model/commands.ts'
 import { ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'

@@ -4,8 +4,9 @@
  * The zxid orders transactions. Within one, the recursive watch has brought every event except `nodeChildrenChanged`, which follows the
  * creation or deletion that caused it.
  */
-import { EventType, type Zxid } from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { parentOf } from '@quorate/protocol/client/path-relations'
 
 export interface UnitEvent {
   readonly zxid: Zxid

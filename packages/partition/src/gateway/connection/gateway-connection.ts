@@ -7,17 +7,15 @@
  * 2. One event is handled at a time: `#advance` is never re-entered.
  * 3. Any part may decide to close the connection, but only `#endEvent` tears it down. So no part's state is cleared while it runs.
  */
-import type { LogCode } from '@quorate/consensus'
-import {
-  assertInvariant,
-  Capability,
-  type EventType,
-  OpCode,
-  type SessionId,
-} from '@quorate/protocol'
-import type { ClientLink } from '@quorate/replica'
-import { FrontConnection } from '@quorate/replica/internal'
-import type { Identity } from '@quorate/tree'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { EventType } from '@quorate/protocol/client/watch-event'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { ClientLink } from '@quorate/replica/driver-port'
+import { FrontConnection } from '@quorate/replica/front/front-connection'
+import type { Identity } from '@quorate/tree/acl/identity'
 import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { Arrival, Handover, LaneLoss } from '../../ports/groups.ts'
 import type { SharedResources } from '../shared-resources.ts'

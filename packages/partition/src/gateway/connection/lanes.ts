@@ -5,8 +5,10 @@
  * 2. A lane has at most one request of the gateway's own in flight.
  * 3. A lane's `syncedAt` only rises.
  */
-import { assertInvariant, readInt32, readLong, Xid } from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { GroupId, StatZxid } from '../../model/records.ts'
 import type {
   Arrival,

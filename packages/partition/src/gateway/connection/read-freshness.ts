@@ -6,7 +6,7 @@
  * 2. An event from another group counts as a change of group for the requests that arrive after it. So does a page of changes.
  * 3. A page of the current group may have come from another replica than the lane's, so a read waits unless all of them have reached it.
  */
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { Moment, Request } from '../routing/request.ts'
 import type { ClientSession } from './client-session.ts'

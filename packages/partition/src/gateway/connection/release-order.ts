@@ -10,8 +10,10 @@
  *
  * This part only decides. The connection takes each item that no longer has to wait, and passes it on.
  */
-import { assertInvariant, ErrorCode, readLong } from '@quorate/protocol'
-import { Queue } from '@quorate/replica'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { readLong } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { Queue } from '@quorate/replica/collections/queue'
 import type { StatZxid } from '../../model/records.ts'
 import type { Arrival, Handover } from '../../ports/groups.ts'
 import {

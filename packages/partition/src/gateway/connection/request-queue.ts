@@ -11,22 +11,16 @@
  * 4. The queue is rewound only while no request is in flight.
  * 5. A request passes admission once, however often it is sent.
  */
-import {
-  assertInvariant,
-  JuteReader,
-  readInt32,
-  writeInt32,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
-import { Queue } from '@quorate/replica'
-import {
-  type FrameSplitter,
-  type FrontConnection,
-  shortFrame,
-  type Verdict,
-} from '@quorate/replica/internal'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import { Queue } from '@quorate/replica/collections/queue'
+import type { Verdict } from '@quorate/replica/admission/admission'
+import { type FrameSplitter, shortFrame } from '@quorate/replica/front/frame-splitter'
+import type { FrontConnection } from '@quorate/replica/front/front-connection'
 import type { GroupId } from '../../model/records.ts'
 import type { Handover } from '../../ports/groups.ts'
 import { copyOf } from '../routing/frames.ts'

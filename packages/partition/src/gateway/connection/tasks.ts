@@ -6,7 +6,7 @@
  *    not call back into it.
  * 2. No task takes a step after `stop`.
  */
-import type { Appointment, Clock } from '@quorate/consensus'
+import type { Appointment, Clock } from '@quorate/consensus/engine/peer-link'
 
 type Start = (resume: (value: unknown) => void) => void
 export type Task<Result = void> = Generator<Start, Result, unknown>

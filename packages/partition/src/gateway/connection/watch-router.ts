@@ -9,15 +9,12 @@
  * 4. The watches of a lost lane are handed over too, from the lost replica to another one of the same group. That never overlaps
  *    with setting a recursive watch above units, whose events would overtake the missed ones.
  */
-import {
-  assertInvariant,
-  ErrorCode,
-  OpCode,
-  setWatches2Request,
-  WatcherType,
-  watchTypeRequest,
-} from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
+import { setWatches2Request, watchTypeRequest } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { WatcherType } from '@quorate/protocol/client/watch-event'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
 import { isGroupKnown, ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { HandedWatch, Handover } from '../../ports/groups.ts'

@@ -1,19 +1,15 @@
 /** Answers the requests that no single group can. Each runs alone on its connection. */
-import {
-  assertInvariant,
-  type Codec,
-  deleteSubtreeRequest,
-  ErrorCode,
-  forgetReply,
-  historyRequest,
-  JuteError,
-  type JuteReader,
-  OpCode,
-  outcomesRequest,
-  string,
-  subtreeHistoryRequest,
-  type Zxid,
-} from '@quorate/protocol'
+import { historyRequest } from '@quorate/protocol/client/change-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { deleteSubtreeRequest } from '@quorate/protocol/client/large-tree-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { outcomesRequest } from '@quorate/protocol/client/outcome-records'
+import { forgetReply, subtreeHistoryRequest } from '@quorate/protocol/client/subtree-records'
+import { type Codec, string } from '@quorate/protocol/jute/codec'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { answerHistory } from '../changes/node-history.ts'
 import { answerSubtreeHistory } from '../changes/subtree-history.ts'
 import type { ClientSession } from '../connection/client-session.ts'

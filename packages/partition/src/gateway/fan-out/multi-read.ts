@@ -1,12 +1,10 @@
 /** A multiRead across units. Each run of operations in one unit is read by itself, in order, so the whole is not atomic. */
-import {
-  ErrorCode,
-  JuteWriter,
-  OpCode,
-  replyHeaderLength,
-  writeMultiHeader,
-} from '@quorate/protocol'
-import { keeperResultBytesMax, multiReadLimits } from '@quorate/replica/internal'
+import { replyHeaderLength } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { keeperResultBytesMax, multiReadLimits } from '@quorate/replica/requests/planned-reads'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { beginReply, emptyReply, errorOf } from '../routing/frames.ts'

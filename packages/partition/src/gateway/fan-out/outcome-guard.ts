@@ -2,10 +2,12 @@
  * Decides which recorded results the client of one outcome query may see, by the rules of the replica's `OutcomeAccess`. Unlike there,
  * a created path always needs its proof, because the nodes above it are in several groups, whose zxids cannot be compared.
  */
-import { bytesEqual, createdPathsProof, Perms, withoutSequenceNumber } from '@quorate/protocol'
-import { parentOf } from '@quorate/protocol/internal'
-import { disclosureOf } from '@quorate/replica/internal'
-import { isSuper } from '@quorate/tree'
+import { Perms } from '@quorate/protocol/client/acl'
+import { createdPathsProof, withoutSequenceNumber } from '@quorate/protocol/client/outcome-records'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import { disclosureOf } from '@quorate/replica/requests/outcome-access'
+import { isSuper } from '@quorate/tree/acl/identity'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { queryOwner } from './group-requests.ts'

@@ -7,18 +7,17 @@
  * 4. A client that takes a session over may repeat the xids of the previous owner. The reply to its first query, which has no questions,
  *    names a checkpoint that follows all writes of the previous owner.
  */
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
-  ErrorCode,
-  formatSessionId,
-  JuteReader,
   type OutcomeAnswer,
   type OutcomeQuestion,
   type OutcomesRequest,
   outcomesResponse,
   OutcomeState,
-  type Zxid,
-} from '@quorate/protocol'
-import { computedPasswords } from '@quorate/replica/internal'
+} from '@quorate/protocol/client/outcome-records'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { formatSessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { computedPasswords } from '@quorate/replica/sessions/session-passwords'
 import type { SessionKey } from '../../model/commands.ts'
 import { countRemovedGroups, isGroupKnown } from '../../model/owners.ts'
 import { type Checkpoint, type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'

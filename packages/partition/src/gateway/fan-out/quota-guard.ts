@@ -3,8 +3,12 @@
  *
  * Compatibility: such a quota needs the ADMIN permission on the unit's top node. Apache ZooKeeper checks only the ACLs of the quota nodes.
  */
-import { aclList, ErrorCode, OpCode, pathRecord, Perms } from '@quorate/protocol'
-import { isAllowed, isSuper } from '@quorate/tree'
+import { aclList, Perms } from '@quorate/protocol/client/acl'
+import { pathRecord } from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { isSuper } from '@quorate/tree/acl/identity'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import {

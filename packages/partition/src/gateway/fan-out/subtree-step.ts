@@ -6,13 +6,13 @@
  *    top node then returns to the root group, which alone can delete it.
  * 3. A multi that does not delete the requested path starts with a check, from which the client knows that it must continue.
  */
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
   type DeleteSubtreeRequest,
   deleteSubtreeResponse,
-  ErrorCode,
-  OpCode,
-} from '@quorate/protocol'
-import { type StepRefusal, stepRefusalBody } from '@quorate/replica/internal'
+} from '@quorate/protocol/client/large-tree-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { type StepRefusal, stepRefusalBody } from '@quorate/replica/requests/subtree-plan'
 import { LaneError } from '../../model/commands.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { ClientSession } from '../connection/client-session.ts'

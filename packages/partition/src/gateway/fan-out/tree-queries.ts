@@ -1,13 +1,13 @@
 /** The reads that cover many units: getAllChildrenNumber above units, and getEphemerals. They ask the groups one by one, and are not atomic. */
 import {
-  ErrorCode,
   getAllChildrenNumberResponse,
   getEphemeralsResponse,
-  OpCode,
   pathRecord,
-  type Zxid,
-} from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
 import type { CallName, Calls } from '../../model/commands.ts'
 import { isGroupKnown, ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'

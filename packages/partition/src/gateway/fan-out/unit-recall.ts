@@ -1,6 +1,8 @@
 /** Brings a unit back to the root group, which alone can delete its top node. */
-import { ErrorCode, OpCode, Perms } from '@quorate/protocol'
-import { isAllowed } from '@quorate/tree'
+import { Perms } from '@quorate/protocol/client/acl'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
 import { rootGroup } from '../../model/records.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { RequestQueue } from '../connection/request-queue.ts'

@@ -1,17 +1,13 @@
 /** Builds and reads the frames that the gateway itself sends and answers. A frame is given without its length. */
-import {
-  type Codec,
-  ErrorCode,
-  JuteReader,
-  JuteWriter,
-  multiResponse,
-  OpCode,
-  type Platform,
-  readInt32,
-  readLong,
-  replyHeader,
-  replyHeaderLength,
-} from '@quorate/protocol'
+import { replyHeader, replyHeaderLength } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { multiResponse } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import type { Codec } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { LaneError } from '../../model/commands.ts'
 
 /** Where the fields of a reply's header start. */

@@ -1,6 +1,8 @@
 /** Locates the operations of a multi or a multiRead, without decoding their data. */
-import { JuteError, type JuteReader, OpCode } from '@quorate/protocol'
-import { RequestView } from '@quorate/replica/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { RequestView } from '@quorate/replica/front/request-view'
 import type { UnitFinder } from '../../model/unit-finder.ts'
 
 export interface MultiOperation {

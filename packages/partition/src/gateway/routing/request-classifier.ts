@@ -2,15 +2,16 @@
  * Decides where a request has to go. Unknown requests and malformed writes go to the root group, which answers them as an
  * unpartitioned server does. So does everything from a client that has yet to authenticate.
  */
-import { AddWatchMode, JuteError, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
-import {
-  isAnnounced,
-  isKeeperFlagsPath,
-  needsKeeperApi,
-  operationOf,
-  ReadRequest,
-} from '@quorate/replica/internal'
-import { isCreate } from '@quorate/tree'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { AddWatchMode } from '@quorate/protocol/client/watch-event'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { isAnnounced, operationOf } from '@quorate/replica/front/operations'
+import { needsKeeperApi } from '@quorate/replica/keeper/keeper-api'
+import { isKeeperFlagsPath } from '@quorate/replica/keeper/keeper-paths'
+import { ReadRequest } from '@quorate/replica/requests/read-request'
+import { isCreate } from '@quorate/tree/prepare/write-request'
 import { limitedPath } from '../../rules/unit-pins.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { SharedResources } from '../shared-resources.ts'

@@ -1,5 +1,5 @@
 /** A client's request, as far as the gateway has to understand it. */
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Watch } from '../watches/lane-watches.ts'
 
 /** A value of a connection's logical clock. It orders barriers, replies and events within the gateway. */

@@ -2,8 +2,8 @@
  * The watches of a gateway's connections in all groups, as the four-letter words report them. No group is asked, so a watch is absent
  * while it is being handed over. A recursive watch above the units is set in every group, and counts once.
  */
-import type { SessionId } from '@quorate/protocol'
-import type { WatchesView } from '@quorate/replica'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { WatchesView } from '@quorate/replica/monitoring/inspection'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { LaneWatches, LaneWatchParts, UnitWatcher } from './lane-watches.ts'
 

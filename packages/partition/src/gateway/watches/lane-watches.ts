@@ -2,15 +2,12 @@
  * The watches that a connection has in one group. The table follows the replies and events that the client is sent, so it contains
  * every watch that the client relies on. It may contain more: a watch that fires on a node that the client may not read leaves no event.
  */
-import {
-  ErrorCode,
-  EventType,
-  OpCode,
-  type Platform,
-  type SessionId,
-  WatcherType,
-} from '@quorate/protocol'
-import type { Watcher, WatchKind, WatchTable } from '@quorate/tree'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { Watcher, WatchKind, WatchTable } from '@quorate/tree/watches/watch-table'
 import type { HandedWatch } from '../../ports/groups.ts'
 
 /** A set of kinds of watches, as bits. */

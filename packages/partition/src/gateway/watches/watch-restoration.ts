@@ -2,16 +2,13 @@
  * Restores the watches of a client that has reconnected. Its relative zxid names a checkpoint, which gives each group the position to
  * compare nodes with. Without a usable position the watches fire: an extra event is possible, a lost one is not.
  */
-import {
-  ErrorCode,
-  JuteError,
-  type JuteReader,
-  JuteWriter,
-  OpCode,
-  string,
-  vector,
-  type Zxid,
-} from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { string, vector } from '@quorate/protocol/jute/codec'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ownerOf } from '../../model/owners.ts'
 import { type Checkpoint, type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'

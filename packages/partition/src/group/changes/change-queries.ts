@@ -1,30 +1,22 @@
 /** Answers a gateway's queries about changes with the replica's own pages. */
+import type { Acl } from '@quorate/protocol/client/acl'
+import { ChangePageFlag, ChangeStatus } from '@quorate/protocol/client/change-records'
+import { emptySubtreePage, subtreePage } from '@quorate/protocol/client/subtree-records'
+import { buffer, byte, encode, record, zxid } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { GroupService } from '@quorate/replica/group/group-service'
+import type { ChangeService } from '@quorate/replica/change-streams/serving/change-service'
+import type { LatestNode } from '@quorate/replica/change-streams/serving/change-source'
 import {
-  type Acl,
-  ChangePageFlag,
-  ChangeStatus,
-  buffer,
-  byte,
-  emptySubtreePage,
-  encode,
-  JuteReader,
-  record,
-  subtreePage,
-  zxid,
-} from '@quorate/protocol'
-import type { GroupService } from '@quorate/replica'
-import {
-  type ChangeService,
   cursorAt,
   encodeCursor,
   encodeHistoryCursor,
-  type LatestNode,
-  latestNode,
   listingOf,
   readCursor,
   readHistoryCursor,
-  stampedAt,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/change-streams/serving/cursor'
+import { latestNode } from '@quorate/replica/change-streams/serving/reader-access'
+import { stampedAt } from '@quorate/replica/change-streams/serving/stamp'
 import { refused } from '../../channel/call-codec.ts'
 import { type ChangeQueries, nodeKey } from '../../model/change-queries.ts'
 import type { Outcome } from '../../model/commands.ts'

@@ -3,7 +3,7 @@
  *
  * 1. Every change after an answer to a gateway is covered by a later answer with the same ID.
  */
-import type { JournalPosition } from '@quorate/replica/internal'
+import type { JournalPosition } from '@quorate/replica/change-journal/chunk'
 import type { Outcome } from '../../model/commands.ts'
 import type { StatZxid } from '../../model/records.ts'
 import { type QueryTable, succeeded } from '../queries/query-table.ts'

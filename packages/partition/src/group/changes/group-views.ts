@@ -5,11 +5,15 @@
  * 2. The group's tree does not decide access to a change whose unit has left since. It may still hold an old copy, with old ACLs.
  *    A recovery may have taken any unit away.
  */
-import { type Acl, Perms, type Zxid } from '@quorate/protocol'
-import { isAtOrBelow } from '@quorate/protocol/internal'
-import type { ReplicaOptions } from '@quorate/replica'
-import type { ChangeJournal, DepartedNode, GroupView, PastBounds } from '@quorate/replica/internal'
-import { absent, isAllowed } from '@quorate/tree'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
+import type { PastBounds } from '@quorate/replica/access/past-bounds'
+import type { ChangeJournal } from '@quorate/replica/change-journal/change-journal'
+import type { DepartedNode, GroupView } from '@quorate/replica/change-streams/serving/change-source'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { absent } from '@quorate/tree/store/node-store'
 import {
   type ChangeQueries,
   type DepartedNodes,

@@ -1,6 +1,8 @@
 /** What a group's journal records besides changes. Markers depend only on the tree, so a replay and every replica make the same ones. */
-import { type JournalMarker, stampedAfter } from '@quorate/replica/internal'
-import type { ControlChange, Tree } from '@quorate/tree'
+import type { JournalMarker } from '@quorate/replica/change-journal/chunk'
+import { stampedAfter } from '@quorate/replica/change-streams/serving/stamp'
+import type { ControlChange } from '@quorate/tree/partition/control-table'
+import type { Tree } from '@quorate/tree/tree'
 import type { Marker, Placed } from '../../model/change-queries.ts'
 import { type CopyRecord, isServed, type StatZxid } from '../../model/records.ts'
 import { unitOfCopyKey } from '../../rules/control-keys.ts'

@@ -3,10 +3,10 @@
  *
  * 1. A digest follows its copy from the first page on, so that a frozen unit need not be walked.
  */
-import type { Clock } from '@quorate/consensus'
-import { formatSessionId, type SessionId, sessionIdOf } from '@quorate/protocol'
-import { absent } from '@quorate/tree'
-import { isWithin } from '@quorate/tree/internal'
+import type { Clock } from '@quorate/consensus/engine/peer-link'
+import { formatSessionId, type SessionId, sessionIdOf } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
+import { isWithin } from '@quorate/tree/partition/subtree-order'
 import { refused } from '../../channel/call-codec.ts'
 import type { Attempt, CopyQueries as Queries, Outcome } from '../../model/commands.ts'
 import { copyOf, incomingCopies } from '../../rules/control-keys.ts'

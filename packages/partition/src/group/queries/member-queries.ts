@@ -1,7 +1,8 @@
 /** The queries about a replica's role, its log and its group's members. They are also answered during an election. */
-import type { Membership } from '@quorate/consensus'
-import { ErrorCode } from '@quorate/protocol'
-import type { GroupService, ServerReplica } from '@quorate/replica'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { GroupService } from '@quorate/replica/group/group-service'
 import { refused } from '../../channel/call-codec.ts'
 import type { EnsembleHealth } from '../../health/ensemble-health.ts'
 import { groupServerLine } from '../../hosting/group-membership.ts'

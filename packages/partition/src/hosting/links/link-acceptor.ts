@@ -3,7 +3,7 @@
  *
  * 1. A link is handed over only if the peer's credentials allow the server ID in its preamble. It can claim no other ID afterwards.
  */
-import type { Appointment, PeerLink, PeerLinkListener } from '@quorate/consensus'
+import type { Appointment, PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import type { Environment } from '../../ports/environment.ts'
 import type { LinkGate } from './link-gate.ts'
 import { Answer, decodePreamble, type Preamble, preambleLength } from './preamble.ts'

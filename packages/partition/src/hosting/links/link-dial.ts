@@ -5,7 +5,7 @@ import type {
   DialListener,
   PeerLink,
   PeerLinkListener,
-} from '@quorate/consensus'
+} from '@quorate/consensus/engine/peer-link'
 import type { Environment } from '../../ports/environment.ts'
 import type { LinkGate } from './link-gate.ts'
 import { Answer, encodePreamble, type Preamble } from './preamble.ts'

@@ -1,6 +1,7 @@
 /** Opens links to the groups on other servers, and warns about a server that appears not to be partitioned. */
-import type { Dialling, DialListener, HostPort } from '@quorate/consensus'
-import type { PeerDriver } from '@quorate/replica'
+import type { Dialling, DialListener } from '@quorate/consensus/engine/peer-link'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
+import type { PeerDriver } from '@quorate/replica/composition/server-driver'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { Environment } from '../../ports/environment.ts'
 import { LinkDial } from './link-dial.ts'

@@ -2,8 +2,9 @@
  * While grants are enforced, keeps the servers that cannot enforce them away from channels, data groups and retained changes (ADR 61). A
  * new link then needs version 2 of the preamble. An older link stays open only if its server accepts such a preamble.
  */
-import type { DialListener, PeerLink } from '@quorate/consensus'
-import { cannotEnforce, ReportLimiter } from '@quorate/consensus/internal'
+import type { DialListener, PeerLink } from '@quorate/consensus/engine/peer-link'
+import { cannotEnforce } from '@quorate/consensus/parts/peers/grant-gate'
+import { ReportLimiter } from '@quorate/consensus/parts/report-limiter'
 import { rootGroup } from '../../model/records.ts'
 import type { Environment } from '../../ports/environment.ts'
 import type { Preamble } from './preamble.ts'

@@ -1,6 +1,7 @@
 /** Checks the arguments of a command, which arrive as JSON, before any of them reaches the control table. */
-import { isValidPath, utf8Encode } from '@quorate/protocol'
-import { isJsonObject } from '@quorate/protocol/internal'
+import { isValidPath } from '@quorate/protocol/client/path'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { isJsonObject } from '@quorate/protocol/platform/json'
 import type { CommandName, Commands } from '../../model/commands.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'
 

@@ -8,7 +8,7 @@
  * 2. A repeated command changes nothing, even if it arrives after later steps of the same attempt.
  * 3. Only `release` ends the service of a copy, and only `activate` begins it. The controller sends both after the commit.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { CopyCommands } from '../../model/commands.ts'
 import { type CopyRecord, isServed, rootGroup } from '../../model/records.ts'
 import { unitSize } from '../../transfer/unit-size.ts'

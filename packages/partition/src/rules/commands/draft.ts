@@ -1,7 +1,9 @@
 /** The transaction of one command while it is being decided. A refused command changes nothing. */
-import type { Platform, Zxid } from '@quorate/protocol'
-import type { GroupLeader } from '@quorate/replica'
-import type { PartitionChange, RequestContext } from '@quorate/tree'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { GroupLeader } from '@quorate/replica/group/leader-rules'
+import type { PartitionChange } from '@quorate/tree/partition/partition-change'
+import type { RequestContext } from '@quorate/tree/prepare/request-context'
 import type { CommandName, Commands, Refusal } from '../../model/commands.ts'
 import type { GroupId, StatZxid } from '../../model/records.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'

@@ -4,7 +4,7 @@
  * 1. A unit has at most one move, and a move has one current attempt. Attempts rise, also from one move to the next.
  * 2. Only the current attempt can commit, which alone changes the unit's group, and a committed move can only finish.
  */
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Attempt } from '../../model/commands.ts'
 import { type Move, rootGroup, type UnitRecord } from '../../model/records.ts'
 import { copyKey, groupKey, sessionIdOfKey, sessionKey, unitKey } from '../control-keys.ts'

@@ -5,7 +5,8 @@
  * 2. A data group keeps no record of a closed session. Its ticket floor refuses the session's late attachments instead.
  * 3. No ephemeral is deleted from a frozen or sealed copy.
  */
-import { assertInvariant, type SessionId } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { SessionKey } from '../../model/commands.ts'
 import type { CopyRecord, GroupId, SessionRecord } from '../../model/records.ts'
 import {

@@ -2,19 +2,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  Capability,
   changePage,
   ChangePageFlag,
   ChangeRequestFlag,
   ChangeScope,
   changesRequest,
   ChangeStatus,
-  encode,
   historyPage,
   historyRequest,
-  OpCode,
   pushedChangePage,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import { encodeStreamCursor } from '../../../src/gateway/changes/cursors.ts'
 import { groupBeginning } from '../../../src/model/change-queries.ts'
 import type { FakeClient } from '../fake-client.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ChangeScope, ChangeStatus } from '@quorate/protocol'
+import { ChangeScope, ChangeStatus } from '@quorate/protocol/client/change-records'
 import * as fc from 'fast-check'
 import {
   decodeHistoryCursor,

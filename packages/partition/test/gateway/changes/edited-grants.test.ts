@@ -1,32 +1,23 @@
 /** The rules change while a group builds a page of the history. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ChangeStatus, historyPage, historyRequest } from '@quorate/protocol/client/change-records'
+import { getDataResponse } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { stat, statLength } from '@quorate/protocol/client/stat'
 import {
-  Capability,
-  ChangeStatus,
-  decode,
   emptySubtreePage,
-  encode,
-  getDataResponse,
-  historyPage,
-  historyRequest,
-  OpCode,
-  stat,
-  statLength,
   subtreeHistoryRequest,
   subtreePage,
-  utf8Encode,
-} from '@quorate/protocol'
-import {
-  type AccessPolicy,
-  accessPolicyOf,
-  type AccessRules,
-  formatAccess,
-  isBeforeGrant,
-  noRules,
-  type PastBounds,
-  withStarts,
-} from '@quorate/replica/internal'
+} from '@quorate/protocol/client/subtree-records'
+import { decode, encode } from '@quorate/protocol/jute/codec'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { AccessPolicy } from '@quorate/replica/access/access-policy'
+import { type AccessRules, formatAccess, noRules } from '@quorate/replica/access/access-rules'
+import { withStarts } from '@quorate/replica/access/grant-starts'
+import { isBeforeGrant, type PastBounds } from '@quorate/replica/access/past-bounds'
+import { accessPolicyOf } from '@quorate/replica/access/stored-access'
 import { GatewayBed } from '../gateway-bed.ts'
 
 const laterChange = { zxid: 100, timeMs: 100 }

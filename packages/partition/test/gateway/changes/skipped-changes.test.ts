@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  Capability,
   changePage,
   ChangeRequestFlag,
   ChangeScope,
   changesRequest,
-  encode,
-  OpCode,
-} from '@quorate/protocol'
-import { encodeCursor } from '@quorate/replica/internal'
+} from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { encodeCursor } from '@quorate/replica/change-streams/serving/cursor'
 import { encodeStreamCursor } from '../../../src/gateway/changes/cursors.ts'
 import { groupBeginning } from '../../../src/model/change-queries.ts'
 import { GatewayBed } from '../gateway-bed.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import type { PeerLink } from '@quorate/consensus'
+import type { PeerLink } from '@quorate/consensus/engine/peer-link'
 import * as fc from 'fast-check'
 import { LinkAcceptor } from '../../../src/hosting/links/link-acceptor.ts'
 import { LinkGate } from '../../../src/hosting/links/link-gate.ts'

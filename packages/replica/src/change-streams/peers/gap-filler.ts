@@ -6,8 +6,11 @@
  * 2. A gap is given up only when every other member has answered that it lacks the entries. Those that do not answer are asked again.
  * 3. Readers wait for such members only for a few seconds after the last progress.
  */
-import type { Appointment, LogCode, MembershipStore } from '@quorate/consensus'
-import { buffer, formatZxid, int, record, vector, zxid } from '@quorate/protocol'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { buffer, int, record, vector, zxid } from '@quorate/protocol/jute/codec'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { ServerDriver } from '../../composition/server-driver.ts'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 import { chunkStartOf, isSamePosition, type JournalPosition } from '../../change-journal/chunk.ts'

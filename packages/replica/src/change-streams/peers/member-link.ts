@@ -9,8 +9,17 @@
  * 2. Only a member gets an answer, and only under the ID that its credentials allow.
  * 3. While grants are enforced, a member that cannot enforce them gets no answer.
  */
-import type { Appointment, Dialling, PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { type Codec, JuteError, JuteReader, JuteWriter, writeInt32 } from '@quorate/protocol'
+import type {
+  Appointment,
+  Dialling,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus/engine/peer-link'
+import { writeInt32 } from '@quorate/protocol/jute/bytes'
+import type { Codec } from '@quorate/protocol/jute/codec'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { PeerDriver, ServerDriver } from '../../composition/server-driver.ts'
 import { FrameSplitter } from '../../front/frame-splitter.ts'
 

@@ -7,21 +7,11 @@
  * 1. A note covers consecutive writes of one connection with the same identities, within one chunk. No other connection writes for the
  *    session in between, so a change is never attributed to the wrong client.
  */
-import {
-  type Codec,
-  decode,
-  JuteWriter,
-  readLong,
-  record,
-  type SessionId,
-  sessionId,
-  string,
-  vector,
-  writeLong,
-  type Zxid,
-} from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
-import { shownIdentities } from '@quorate/tree/internal'
+import { readLong, writeLong } from '@quorate/protocol/jute/bytes'
+import { type Codec, decode, record, sessionId, string, vector } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { type Identity, shownIdentities } from '@quorate/tree/acl/identity'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 import { unlessMalformed } from '../../malformed-record.ts'
 

@@ -1,6 +1,6 @@
 /** Finds the clients that made changes: in this replica's notes, and then in those of the other members. */
-import type { Appointment } from '@quorate/consensus'
-import { record, sessionId, string, vector, zxid } from '@quorate/protocol'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { record, sessionId, string, vector, zxid } from '@quorate/protocol/jute/codec'
 import type { ServerDriver } from '../../composition/server-driver.ts'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 import type { MemberLink, QuestionType } from './member-link.ts'

@@ -1,12 +1,10 @@
 /** Fills in the values that a page of a subtree's history lacks. Only a record that its reader may see in full lacks one. */
+import { ChangeFlag, ChangeStatus, ChangeType } from '@quorate/protocol/client/change-records'
 import {
-  ChangeFlag,
-  ChangeStatus,
-  ChangeType,
   emptySubtreePage,
   type SubtreePage,
   type SubtreeRecord,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/subtree-records'
 import type { ValueArchive, WantedValue } from '../../change-journal/value-archive.ts'
 
 type EndingChange = Pick<SubtreeRecord, 'type' | 'zxid' | 'path' | 'stat'>

@@ -8,18 +8,16 @@ import {
   ChangeRequestFlag,
   ChangeScope,
   ChangeStatus,
-  encode,
-  ErrorCode,
-  forgetReply,
-  isValidPath,
-  type JuteReader,
-  type JuteWriter,
-  OpCode,
-  subtreeHistoryRequest,
-  Xid,
-  type Zxid,
-} from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+} from '@quorate/protocol/client/change-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { isValidPath } from '@quorate/protocol/client/path'
+import { forgetReply, subtreeHistoryRequest } from '@quorate/protocol/client/subtree-records'
+import { encode } from '@quorate/protocol/jute/codec'
+import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { ClientConnection } from '../../connection/client-connection.ts'
 import { isAnnounced } from '../../front/operations.ts'
 import { unlessMalformed } from '../../malformed-record.ts'

@@ -8,15 +8,17 @@ import {
   ChangeFlag,
   ChangePageFlag,
   ChangeStatus,
-  emptySubtreePage,
-  encode,
-  type HistoryPage,
   historyPage,
-  JuteWriter,
-  type SubtreePage,
+  type HistoryPage,
+} from '@quorate/protocol/client/change-records'
+import {
+  emptySubtreePage,
   subtreePage,
-  utf8Decode,
-} from '@quorate/protocol'
+  type SubtreePage,
+} from '@quorate/protocol/client/subtree-records'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { ChangePeers } from '../peers/change-peers.ts'
 import { addArchivedValues } from './archived-values.ts'

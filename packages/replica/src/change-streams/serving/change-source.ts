@@ -1,6 +1,9 @@
 /** What pages of changes are built from, and for whom. */
-import type { Acl, Platform, Zxid } from '@quorate/protocol'
-import type { Identity, Tree } from '@quorate/tree'
+import type { Acl } from '@quorate/protocol/client/acl'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
+import type { Tree } from '@quorate/tree/tree'
 import type { AccessPolicy } from '../../access/access-policy.ts'
 import type { ForgottenList } from '../../access/forgotten-paths.ts'
 import type { PastBounds } from '../../access/past-bounds.ts'

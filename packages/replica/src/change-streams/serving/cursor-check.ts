@@ -5,7 +5,7 @@
  * 2. A stamp of an entry passes only if the journal has that entry or begins with it.
  * 3. Wrong digests are refused at a limited rate, because each refusal rules out one guess at the tree's contents.
  */
-import { counterOf } from '@quorate/protocol'
+import { counterOf } from '@quorate/protocol/txn/zxid'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 import type { PositionCheck } from '../../change-journal/journal-queries.ts'
 import { hasSameDigest, type JournalPosition } from '../../change-journal/chunk.ts'

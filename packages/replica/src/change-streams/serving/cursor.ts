@@ -7,15 +7,10 @@
  *
  * `past-guard.ts` puts a signature before the cursor of a stream. A position carries its stamp in the fields of the digest, which is what earlier releases put there.
  */
-import {
-  ChangeStatus,
-  isValidPath,
-  readInt32,
-  readLong,
-  writeInt32,
-  writeLong,
-  type Zxid,
-} from '@quorate/protocol'
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
+import { isValidPath } from '@quorate/protocol/client/path'
+import { readInt32, readLong, writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import { covers, scopeHash, type StreamScope } from './stream-scope.ts'
 

@@ -4,23 +4,20 @@
  * 1. The records follow the same access rules as a stream. Sessions and writers also need the ADMIN permission.
  * 2. The last page ends with the state from before the oldest change that the reader was sent, if that state is known and was readable.
  */
+import { Perms } from '@quorate/protocol/client/acl'
 import {
   ChangeFlag,
   ChangeStatus,
   ChangeType,
-  decode,
   type HistoryPage,
   type HistoryRecord,
-  Perms,
-  type SessionId,
-  spanEquals,
-  type Stat,
-  stat,
-  statLength,
-  utf8Decode,
-  type Zxid,
-} from '@quorate/protocol'
-import { absent } from '@quorate/tree'
+} from '@quorate/protocol/client/change-records'
+import { stat, type Stat, statLength } from '@quorate/protocol/client/stat'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
 import type { WantedValue } from '../../change-journal/value-archive.ts'
 import { valueBefore } from './archived-values.ts'

@@ -8,9 +8,11 @@
  * 4. A listing descends only through nodes that the reader may read, as a walk with getChildren would.
  * 5. No cursor passes a change of the stream that precedes the reader's grant.
  */
-import { assertInvariant, ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
-import { absent } from '@quorate/tree'
-import { comesAfter } from '@quorate/tree/internal'
+import { ChangePageFlag, ChangeScope } from '@quorate/protocol/client/change-records'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { absent } from '@quorate/tree/store/node-store'
+import { comesAfter } from '@quorate/tree/partition/subtree-order'
 import { mayBeUnlisted } from '../../access/unlisted-nodes.ts'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'

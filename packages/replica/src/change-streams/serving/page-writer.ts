@@ -1,20 +1,19 @@
 /** Encodes a `ChangePage` by copying spans of the journal and of the tree. Its buffers are reused for every page. */
 import {
-  assertInvariant,
   ChangeFlag,
-  ChangePageFlag,
   changePage,
+  ChangePageFlag,
   ChangeStatus,
   ChangeType,
-  encode,
-  JuteWriter,
-  type Platform,
-  statLength,
-  writeInt32,
-  writeLong,
-  type Zxid,
-} from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+} from '@quorate/protocol/client/change-records'
+import { statLength } from '@quorate/protocol/client/stat'
+import { writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
 import { type Cursor, cursorLength, type Listing, readCursor, writeCursor } from './cursor.ts'

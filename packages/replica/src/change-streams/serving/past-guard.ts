@@ -11,18 +11,12 @@
  * 1. A cursor passes only with the groups that were signed, each at or after its signed position.
  * 2. No unsigned cursor has 3 as its second byte.
  */
-import {
-  int,
-  JuteError,
-  JuteReader,
-  JuteWriter,
-  long,
-  record,
-  vector,
-  type Zxid,
-} from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
-import { hasVerifiedLogin } from '@quorate/tree/internal'
+import { int, long, record, vector } from '@quorate/protocol/jute/codec'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { hasVerifiedLogin, type Identity } from '@quorate/tree/acl/identity'
 import { cursorSignatureLength, type CursorSigner } from './cursor-signer.ts'
 
 interface Position {

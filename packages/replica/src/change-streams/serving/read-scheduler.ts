@@ -5,8 +5,8 @@
  * 2. At most one sync with the leader is in flight, and it covers only the jobs that waited when it began.
  * 3. One job at a time fetches chunks of the journal. It keeps them until it has run.
  */
-import type { FetchedDisk } from '@quorate/log/internal'
-import { assertInvariant } from '@quorate/protocol'
+import type { FetchedDisk } from '@quorate/log/disk/fetched-disk'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { blockingReadsOf, type ChangeReader, type ChangeSource } from './change-source.ts'
 
 export interface Job {

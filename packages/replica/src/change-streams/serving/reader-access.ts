@@ -7,20 +7,15 @@
  *    the ACL change or deletion after which it must drop its copy. Neither learns the value or the Stat.
  * 3. A value that was written before a grant or before a request to forget is shown only if it is known to have outlasted that moment.
  */
-import {
-  type Acl,
-  ChangeFlag,
-  ChangeType,
-  decode,
-  lastSlash,
-  Perms,
-  type Stat,
-  stat,
-  statLength,
-  type Zxid,
-} from '@quorate/protocol'
-import { absent, type Identity, isAllowed, isSuper } from '@quorate/tree'
-import { hasVerifiedLogin } from '@quorate/tree/internal'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { ChangeFlag, ChangeType } from '@quorate/protocol/client/change-records'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { stat, type Stat, statLength } from '@quorate/protocol/client/stat'
+import { decode } from '@quorate/protocol/jute/codec'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { hasVerifiedLogin, type Identity, isSuper } from '@quorate/tree/acl/identity'
+import { absent } from '@quorate/tree/store/node-store'
 import { isPrivateNode, isPrivatePath, mayBeUnlisted } from '../../access/unlisted-nodes.ts'
 import { forgottenBoundsOf } from '../../access/forgotten-paths.ts'
 import { isBeforeGrant, type PastBounds, pastBoundsOf } from '../../access/past-bounds.ts'

@@ -6,7 +6,7 @@
  * 1. A stamp depends on no path and no value. It names the journal's last entry at or before the position, or else the journal's beginning.
  * 2. The first bit tells a stamp from a digest, which is the sum of fewer than 2^31 checksums of 32 bits.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 import {
   type EntryMoment,

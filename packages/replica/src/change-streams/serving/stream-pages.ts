@@ -1,6 +1,7 @@
 /** Produces the encoded pages of streams. Its cache only saves work: a page means the same with and without it. */
-import { bytesEqual, type Zxid } from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
 import { isSamePosition } from '../../change-journal/chunk.ts'
 import type { ChangeSource } from './change-source.ts'
 import type { Cursor } from './cursor.ts'

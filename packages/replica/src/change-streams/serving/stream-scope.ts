@@ -1,5 +1,7 @@
 /** The nodes that a stream covers, and hashes by which the streams of a path are found. */
-import { ChangeScope, lastSlash, slash, spanEquals } from '@quorate/protocol'
+import { ChangeScope } from '@quorate/protocol/client/change-records'
+import { lastSlash, slash } from '@quorate/protocol/client/path'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
 
 export interface StreamScope {
   /** A valid path. */

@@ -2,8 +2,9 @@
  * Signs and checks the cursors of a replica's streams. Its readers reach the same positions one after another, and each presents the
  * cursor that it has just received, so recent signatures are kept. Computing them for each reader would halve the rate of 100 readers.
  */
-import { secretBytesEqual, type Zxid } from '@quorate/protocol'
-import type { Identity } from '@quorate/tree'
+import { secretBytesEqual } from '@quorate/protocol/platform/secrets-equal'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { Identity } from '@quorate/tree/acl/identity'
 import type { Cursor } from './cursor.ts'
 import type { CursorSigner } from './cursor-signer.ts'
 import {

@@ -5,22 +5,25 @@
  * 2. A change that the reader may not learn of is never left out silently: the page is marked as denied.
  * 3. A page is complete only if the journal has every change since the requested time.
  */
+import { Perms } from '@quorate/protocol/client/acl'
 import {
   ChangeFlag,
   ChangeScope,
   ChangeStatus,
   ChangeType,
+} from '@quorate/protocol/client/change-records'
+import {
   emptySubtreePage,
   hiddenSession,
-  Perms,
   type SubtreeHistoryRequest,
   type SubtreePage,
   type SubtreeRecord,
-  utf8Encode,
   wantedCountMax,
-} from '@quorate/protocol'
-import { isAgent, maskDigests } from '@quorate/tree'
-import { isWithin } from '@quorate/tree/internal'
+} from '@quorate/protocol/client/subtree-records'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { maskDigests } from '@quorate/tree/acl/acl-check'
+import { isAgent } from '@quorate/tree/acl/identity'
+import { isWithin } from '@quorate/tree/partition/subtree-order'
 import { DeletedTypes, unknownType } from '../../change-journal/deleted-types.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
 import { blockingReadsOf, blockingReadsPerPageMax, type ChangeSource } from './change-source.ts'

@@ -9,9 +9,13 @@
  *    have it abstain, so that a restart of the sender does not outvote the only other copy.
  * 5. A contradicted member sends no snapshot if it was the first whose tree differed from the digests in the log.
  */
-import type { Appointment, LogCode, MembershipStore, SnapshotStore } from '@quorate/consensus'
-import { assertInvariant, formatZxid, readInt32, type Zxid } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import type { MembershipStore, SnapshotStore } from '@quorate/consensus/engine/engine-ports'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import {
   type Answerer,
   answererOf,

@@ -2,8 +2,8 @@
  * The digests that a replica's own tree had after recent transactions. Replicas that are nearly idle share one of the latest samples, and
  * busy ones share one of the sparse samples.
  */
-import type { Zxid } from '@quorate/protocol'
-import type { DigestHalves } from '@quorate/tree'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { DigestHalves } from '@quorate/tree/snapshot/snapshot-image'
 
 export interface DigestSample extends DigestHalves {
   readonly zxid: Zxid

@@ -1,6 +1,7 @@
 /** The question with which members compare their trees, and the count of its answers. */
-import type { QuorumSystem } from '@quorate/consensus'
-import { boolean, int, record, vector, type Zxid, zxid } from '@quorate/protocol'
+import type { QuorumSystem } from '@quorate/consensus/quorum/quorum-system'
+import { boolean, int, record, vector, zxid } from '@quorate/protocol/jute/codec'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { QuestionType } from '../../change-streams/peers/member-link.ts'
 import type { DigestSample } from './digest-samples.ts'
 

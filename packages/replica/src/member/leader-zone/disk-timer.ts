@@ -4,8 +4,10 @@
  * 1. One measurement is in flight at a time, so a stalled disk collects no calls.
  * 2. A failed call ends the measurement like a successful one. A disk that is full or broken is reported elsewhere.
  */
-import { closing, type Done, inSteps, type Step, versionDirectory } from '@quorate/log'
-import { inBackground } from '@quorate/log/internal'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Done } from '@quorate/log/disk/disk'
+import { closing, inSteps, type Step } from '@quorate/log/disk/steps'
+import { inBackground } from '@quorate/log/disk/background'
 import type { DiskStorage } from '../../composition/disk-storage.ts'
 import type { ServerDriver } from '../../composition/server-driver.ts'
 

@@ -1,5 +1,5 @@
 /** What each member reports to a leader that considers a successor. Members only measure; `successor-check.ts` decides. */
-import { boolean, int, long, record, string, vector } from '@quorate/protocol'
+import { boolean, int, long, record, string, vector } from '@quorate/protocol/jute/codec'
 import {
   type Answerer,
   answererOf,

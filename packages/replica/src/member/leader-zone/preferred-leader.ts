@@ -5,8 +5,10 @@
  * 2. The successor has been in sync for a wait that grows with each attempt, until it has led for an hour. The servers that made the
  *    attempts count them, because a successor that crashes would forget.
  */
-import { type EngineStatus, type MembershipStore, serverOfLearner } from '@quorate/consensus'
-import { isLearnerInSync } from '@quorate/consensus/internal'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import { serverOfLearner } from '@quorate/consensus/parts/peers/diskless-id'
+import { isLearnerInSync } from '@quorate/consensus/quorum/health'
 import type { TermHost } from '../../composition/term-host.ts'
 import type { LeaderZone, MemberReports } from './member-reports.ts'
 import { type CheckedMember, type Obstacle, SuccessorCheck } from './successor-check.ts'

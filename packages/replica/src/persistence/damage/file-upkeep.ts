@@ -5,18 +5,16 @@
  * 2. A change is refused unless the revision is still the one at which the damage was found.
  * 3. Files are set aside one at a time, in one chain of background calls. A reload or an installation waits for that chain.
  */
-import type { HardState } from '@quorate/consensus'
-import {
-  type Done,
-  inSteps,
-  LogError,
-  type Recovery,
-  requestStoreCheck,
-  type Step,
-  writeFileAtomically,
-} from '@quorate/log'
-import { setAside } from '@quorate/log/internal'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import type { HardState } from '@quorate/consensus/engine/hard-state'
+import type { Done } from '@quorate/log/disk/disk'
+import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
+import { inSteps, type Step } from '@quorate/log/disk/steps'
+import { LogError } from '@quorate/log/log-error'
+import type { Recovery } from '@quorate/log/recovery/recovery'
+import { requestStoreCheck } from '@quorate/log/recovery/stored/store-check'
+import { setAside } from '@quorate/log/damage/set-aside'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import type { HistoryLogOptions } from '../history-log-reader.ts'
 import { UnloadableSnapshots } from './unloadable-snapshots.ts'

@@ -1,14 +1,11 @@
 /** Orders the changes of a history with those of its durable mark and its repair note, so that a crash between them misleads no start. */
-import type { HardState } from '@quorate/consensus'
-import {
-  type Done,
-  type EpochName,
-  type HistoryDirectories,
-  inSteps,
-  type Step,
-} from '@quorate/log'
-import { type DurableMark, readDurableMark } from '@quorate/log/internal'
-import { counterOf, type Zxid } from '@quorate/protocol'
+import type { HardState } from '@quorate/consensus/engine/hard-state'
+import type { Done } from '@quorate/log/disk/disk'
+import type { EpochName } from '@quorate/log/disk/epoch-files'
+import { inSteps, type Step } from '@quorate/log/disk/steps'
+import type { HistoryDirectories } from '@quorate/log/transfer/received-state'
+import { type DurableMark, readDurableMark } from '@quorate/log/damage/durable-mark'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import { EngineFiles } from '../engine-files.ts'
 import type { FileUpkeep } from './file-upkeep.ts'

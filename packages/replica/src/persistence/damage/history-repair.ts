@@ -5,28 +5,21 @@
  * 2. The repair note is durable before the first change, so a crash never leaves a server that trusts a partial history.
  * 3. The damaged files are set aside only when their replacement has been received and loaded.
  */
+import { parseLogName, parseSnapshotName } from '@quorate/log/disk/data-directories'
+import type { Done } from '@quorate/log/disk/disk'
+import { inSteps, type Step, StepQueue } from '@quorate/log/disk/steps'
+import { StoreUnusableError } from '@quorate/log/recovery/stored/stored-recovery'
+import { type HistoryDirectories, pendingReceivedState } from '@quorate/log/transfer/received-state'
 import {
-  type Done,
-  type HistoryDirectories,
-  inSteps,
-  parseLogName,
-  parseSnapshotName,
-  pendingReceivedState,
-  type Step,
-  StepQueue,
-  StoreUnusableError,
-} from '@quorate/log'
-import {
-  inBackground,
   readRepairNote,
-  repairCountOf,
   type RepairNote,
   repairNoteName,
-  setAside,
   writeRepairNote,
-} from '@quorate/log/internal'
-import { assertInvariant } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+} from '@quorate/log/damage/repair-note'
+import { repairCountOf, setAside } from '@quorate/log/damage/set-aside'
+import { inBackground } from '@quorate/log/disk/background'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 
 /** Why a member distrusts its own data. */

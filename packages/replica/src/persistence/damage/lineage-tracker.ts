@@ -5,18 +5,21 @@
  * 1. Every run belongs to the history that the server has now. One that is unknown is only less evidence.
  * 2. Only committed runs are stored, because Apache ZooKeeper may truncate the others and leave the mark unchanged.
  */
-import type { Proposal } from '@quorate/consensus'
-import { type DurableMark, loggedRuns, readAcceptedLoss } from '@quorate/log/internal'
-import { versionDirectory } from '@quorate/log'
-import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
+import type { Proposal } from '@quorate/consensus/engine/terms'
+import { readAcceptedLoss } from '@quorate/log/damage/accepted-loss'
+import type { DurableMark } from '@quorate/log/damage/durable-mark'
+import { loggedRuns } from '@quorate/log/txn-log/logged-runs'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type HistoryRun,
   type Lineage,
   oldestRunCount,
   runCountMax,
-  txnTimeMs,
-} from '@quorate/protocol/internal'
-import { rootNode, type Tree } from '@quorate/tree'
+} from '@quorate/protocol/peer/lineage'
+import { txnTimeMs } from '@quorate/protocol/txn/txn-records'
+import { rootNode } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 
 /** The root, `/zookeeper`, and its children `quota` and `config`. */

@@ -6,8 +6,8 @@
  *
  * Compatibility: Apache ZooKeeper serves a snapshot whose log is missing, and votes with an epoch whose data is missing.
  */
-import type { DurableMark } from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
+import type { DurableMark } from '@quorate/log/damage/durable-mark'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 export interface FoundFiles {
   readonly mark: Pick<DurableMark, 'durable'> | undefined

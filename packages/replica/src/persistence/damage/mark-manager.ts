@@ -5,17 +5,20 @@
  *    are truncated or replaced.
  * 2. A failure to raise it is only reported. The next change tries again.
  */
-import type { Appointment } from '@quorate/consensus'
-import { closing, type Done, inSteps, type Step, StepQueue, versionDirectory } from '@quorate/log'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import type { Done } from '@quorate/log/disk/disk'
+import { closing, inSteps, type Step, StepQueue } from '@quorate/log/disk/steps'
 import {
   type DurableMark,
   durableMarkName,
   formatDurableMark,
-  inBackground,
   type MarkedEpochs,
-} from '@quorate/log/internal'
-import { assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+} from '@quorate/log/damage/durable-mark'
+import { inBackground } from '@quorate/log/disk/background'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import type { LineageTracker } from './lineage-tracker.ts'
 

@@ -1,7 +1,7 @@
 /** Decides whether a running replica's files have vanished, and whether it may write them again in the same place (ADR 96). */
-import type { DataFile } from '@quorate/log'
-import { indexAt } from '@quorate/log/internal'
-import { counterOf, type Zxid } from '@quorate/protocol'
+import type { DataFile } from '@quorate/log/disk/data-directories'
+import { indexAt } from '@quorate/log/directory/inventory'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 
 export interface ListedHistory {
   /** That of the newest snapshot or checkpoint marker, which must have been listed after the logs. */

@@ -4,14 +4,13 @@
  *
  * Compatibility: Quorate does not serve or vote with a history that is shorter than the one it had stored. Apache ZooKeeper does.
  */
-import { LogError, mayBeDamage, versionDirectory } from '@quorate/log'
-import {
-  type DurableMark,
-  expectedZxidsOf,
-  isLogFolderLost,
-  readRepairNote,
-} from '@quorate/log/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { LogError } from '@quorate/log/log-error'
+import { mayBeDamage } from '@quorate/log/recovery/stored/open-store'
+import { type DurableMark, expectedZxidsOf } from '@quorate/log/damage/durable-mark'
+import { readRepairNote } from '@quorate/log/damage/repair-note'
+import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import type { EngineFiles } from '../engine-files.ts'
 

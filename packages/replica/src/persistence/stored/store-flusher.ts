@@ -8,19 +8,19 @@
  * 4. A deleted directory fails the history only when the unwritten changes have filled the cache. Until then the server
  *    keeps running, because its memory and its open files may be the only copy of its data.
  */
+import type { Done } from '@quorate/log/disk/disk'
+import { handOver } from '@quorate/log/disk/steps'
+import { asError, LogError } from '@quorate/log/log-error'
+import { saveCheckpoint } from '@quorate/log/recovery/stored/checkpoints'
 import {
-  asError,
-  type Done,
-  handOver,
-  LogError,
   type OpenStore,
-  saveCheckpoint,
   storeFailed,
   type StoreLocation,
-} from '@quorate/log'
-import { isDirectoryMissing } from '@quorate/log/internal'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import type { FrozenChanges, TreeStorage } from '@quorate/tree'
+} from '@quorate/log/recovery/stored/open-store'
+import { isDirectoryMissing } from '@quorate/log/disk/missing-directory'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { FrozenChanges, TreeStorage } from '@quorate/tree/stored/cache/tree-storage'
 import type { SaveState } from '../periodic-snapshots.ts'
 
 /** What the flusher needs of its history. */

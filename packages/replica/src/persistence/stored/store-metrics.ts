@@ -1,5 +1,5 @@
 /** The metrics of the cache and the store that hold a stored tree. */
-import type { CacheCounters } from '@quorate/tree'
+import type { CacheCounters } from '@quorate/tree/stored/cache/tree-storage'
 import {
   counter,
   gauge,

@@ -1,5 +1,6 @@
-import type { StoreDirectory, StoreStatistics } from '@quorate/tree'
-import type { Zxid } from '@quorate/protocol'
+import type { StoreStatistics } from '@quorate/tree/stored/ports/key-value-store'
+import type { StoreDirectory } from '@quorate/tree/stored/ports/store-directory'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 
 /** Keeps the tree in a key-value store. Like disk callbacks, the store's callbacks must not overlap other calls into the replica. */
 export interface StoreOptions {

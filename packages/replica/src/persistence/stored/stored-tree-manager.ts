@@ -1,27 +1,29 @@
 /** Keeps the tree in a store. It opens the store for each load, and closes it before the log is truncated, replaced or closed. */
+import type { Done } from '@quorate/log/disk/disk'
+import { inSteps, type Step } from '@quorate/log/disk/steps'
+import { LogError } from '@quorate/log/log-error'
+import { loadInSlices } from '@quorate/log/recovery/sliced-load'
 import {
   adoptStore,
-  type Done,
-  flushingPacing,
-  inSteps,
-  loadInSlices,
-  LogError,
   markedCheckpoints,
-  mayBeDamage,
-  NewStore,
-  OpenStore,
-  readSnapshotInSlices,
-  recoverStored,
-  requestStoreCheck,
   restoreCheckpoint,
-  type Step,
+} from '@quorate/log/recovery/stored/checkpoints'
+import { flushingPacing } from '@quorate/log/recovery/stored/flushing-pacing'
+import { NewStore } from '@quorate/log/recovery/stored/new-store'
+import {
+  mayBeDamage,
+  OpenStore,
   storeFailed,
   type StoreLocation,
-  truncateLog,
-} from '@quorate/log'
-import { adoptReceivedStore } from '@quorate/log/internal'
-import { assertInvariant, formatZxid, type Zxid } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+} from '@quorate/log/recovery/stored/open-store'
+import { requestStoreCheck } from '@quorate/log/recovery/stored/store-check'
+import { recoverStored } from '@quorate/log/recovery/stored/stored-recovery'
+import { readSnapshotInSlices } from '@quorate/log/snapshot/snapshot-reader'
+import { truncateLog } from '@quorate/log/txn-log/truncate-log'
+import { adoptReceivedStore } from '@quorate/log/recovery/stored/received-store'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import type { Tree } from '@quorate/tree/tree'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from '../history-load-pacer.ts'
 import type { HistoryLogOptions } from '../history-log-reader.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it, type TestContext } from 'node:test'
-import { ChangeStatus } from '@quorate/protocol'
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
 import type { MemberMachine } from '../../member/member-world.ts'
 import { codesOf, PeerClient, peerWorld, valuesUpTo } from './peer-world.ts'
 

@@ -1,20 +1,20 @@
 /** Members that get a snapshot whenever they rejoin, and clients that read their retained changes. */
 import assert from 'node:assert/strict'
 import {
-  Capability,
   changePage,
   type ChangePage,
   ChangePageFlag,
   ChangeScope,
   changesRequest,
   ChangeStatus,
-  decode,
   historyPage,
   historyRequest,
-  OpCode,
   pushedChangePage,
-  utf8Decode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import {
   type MemberMachine,
   MemberWorld,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { Capability } from '@quorate/protocol'
+import { Capability } from '@quorate/protocol/client/connect-records'
 import type { MemberMachine } from '../../member/member-world.ts'
 import { authenticate, closeSession, create, TestClient } from '../../replica-fixture.ts'
 import { PeerClient, peerWorld } from './peer-world.ts'

@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict'
 import { describe, test, type TestContext } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import {
-  Capability,
   changePage,
   ChangeScope,
   changesRequest,
   ChangeStatus,
-  decode,
-  ErrorCode,
   historyRequest,
-  OpCode,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import { WriterSearch } from '../../../src/change-streams/peers/writer-search.ts'
 import { encodeCursor, readCursor } from '../../../src/change-streams/serving/cursor.ts'
 import { IdleStreams } from '../../../src/change-streams/serving/idle-streams.ts'

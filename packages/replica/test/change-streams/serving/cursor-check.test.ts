@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { ChangeStatus } from '@quorate/protocol'
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
 import { cursorAt, encodeCursor, readCursor } from '../../../src/change-streams/serving/cursor.ts'
 import { CursorCheck } from '../../../src/change-streams/serving/cursor-check.ts'
 import { emptyTree, stampedAt } from '../../../src/change-streams/serving/stamp.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ChangeScope, utf8Encode } from '@quorate/protocol'
+import { ChangeScope } from '@quorate/protocol/client/change-records'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import {
   cursorAt,

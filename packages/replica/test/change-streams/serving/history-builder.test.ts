@@ -1,14 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type Acl,
-  ChangeFlag,
-  historyRequest,
-  openAcl,
-  OpCode,
-  pathWatchRequest,
-  readAcl,
-} from '@quorate/protocol'
+import { type Acl, openAcl, readAcl } from '@quorate/protocol/client/acl'
+import { ChangeFlag, historyRequest } from '@quorate/protocol/client/change-records'
+import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { FoundValues } from '../../../src/change-journal/value-archive.ts'
 import { createFrame, joined, remove, setAcl, setData } from '../../replica-fixture.ts'
 import { lineOf, multi, ownerAcl, put, scene, setOp, StreamClient } from './stream-fixture.ts'

@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
   ChangeFlag,
   type ChangeRecord,
   ChangeScope,
   ChangeStatus,
   ChangeType,
-  digestId,
-  juteMaxBufferDefault,
-  openAcl,
-  Perms,
-  utf8Decode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/change-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { juteMaxBufferDefault } from '@quorate/protocol/jute/jute-reader'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import { create, remove, setData } from '../../replica-fixture.ts'
 import {

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { bytesEqual, ChangeStatus } from '@quorate/protocol'
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
 import * as fc from 'fast-check'
 import {
   cursorAt,

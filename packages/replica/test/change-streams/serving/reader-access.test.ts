@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ChangeScope, digestId, openAcl } from '@quorate/protocol'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { ChangeScope } from '@quorate/protocol/client/change-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
 import { authenticate, remove, setAcl, setData } from '../../replica-fixture.ts'
 import { lineOf, lists, ownerAcl, put, scene, StreamClient, waits } from './stream-fixture.ts'
 

@@ -1,37 +1,32 @@
 /** Clients that read changes and histories from real members, one request at a time. */
 import assert from 'node:assert/strict'
+import { type Acl, openAcl, Perms } from '@quorate/protocol/client/acl'
 import {
-  type Acl,
-  Capability,
   ChangeFlag,
-  type ChangePage,
   changePage,
+  type ChangePage,
   ChangePageFlag,
   type ChangeRecord,
   ChangeRequestFlag,
   ChangeScope,
-  type ChangesRequest,
   changesRequest,
+  type ChangesRequest,
   ChangeStatus,
   ChangeType,
-  decode,
-  digestId,
-  ErrorCode,
-  type HistoryPage,
   historyPage,
+  type HistoryPage,
   type HistoryRecord,
   historyRequest,
-  type MultiOp,
-  multiRequest,
-  openAcl,
-  OpCode,
-  Perms,
-  type PushedChangePage,
   pushedChangePage,
-  utf8Decode,
-  utf8Encode,
-  Xid,
-} from '@quorate/protocol'
+  type PushedChangePage,
+} from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { type MultiOp, multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { lend } from '../../../../simulator/src/network/lend.ts'
 import type { ChangeLimits } from '../../../src/change-streams/serving/change-source.ts'
 import {

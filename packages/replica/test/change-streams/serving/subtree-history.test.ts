@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { ChangeType } from '@quorate/protocol/client/change-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import {
-  Capability,
-  ChangeType,
-  decode,
-  ErrorCode,
   hiddenSession,
-  OpCode,
-  openAcl,
   subtreeHistoryRequest,
   subtreePage,
-  utf8Decode,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/subtree-records'
+import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { DeletedTypes, unknownType } from '../../../src/change-journal/deleted-types.ts'
 import { remove, setAcl } from '../../replica-fixture.ts'
 import { createOp, multi, ownerAcl, put, scene, setOp } from './stream-fixture.ts'

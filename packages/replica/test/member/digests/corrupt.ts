@@ -1,4 +1,4 @@
-import type { ServerReplica } from '@quorate/replica'
+import type { ServerReplica } from '../../../src/composition/server-replica.ts'
 import type { DigestSum } from '../../../../tree/src/store/node-digest.ts'
 
 /** Changes the digest of the replica's tree, as a wrong node would. @returns a function that undoes it */

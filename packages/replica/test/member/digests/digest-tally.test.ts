@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { MajorityQuorums } from '@quorate/consensus'
+import { MajorityQuorums } from '@quorate/consensus/quorum/quorum-system'
 import { DigestSamples } from '../../../src/member/digests/digest-samples.ts'
 import { type DigestAnswer, tally } from '../../../src/member/digests/digest-tally.ts'
 

@@ -1,6 +1,7 @@
 /** A voter's history with a durable mark, on a disk that completes at once. */
-import { readDurableMark } from '@quorate/log/internal'
-import type { DiskHistory, DiskHistoryOptions } from '@quorate/replica'
+import { readDurableMark } from '@quorate/log/damage/durable-mark'
+import type { DiskHistoryOptions } from '../../../src/persistence/disk-history-options.ts'
+import type { DiskHistory } from '../../../src/persistence/disk-history.ts'
 import { VirtualTime } from '../../../../consensus/test/world/virtual-time.ts'
 import { DyingDisk, folder, proposals, TestHistory } from '../disk-history-fixture.ts'
 import { commit } from '../stored-fixture.ts'

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
-import { hardStateFileName, memberHardState } from '@quorate/consensus'
-import { LogError, rethrow } from '@quorate/log'
-import { makeZxid, utf8Encode } from '@quorate/protocol'
-import { isDamage } from '@quorate/replica/internal'
+import { hardStateFileName, memberHardState } from '@quorate/consensus/engine/hard-state'
+import { rethrow } from '@quorate/log/disk/steps'
+import { LogError } from '@quorate/log/log-error'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { makeZxid } from '@quorate/protocol/txn/zxid'
+import { isDamage } from '../../../src/persistence/damage/verdict.ts'
 import {
   contentsOf,
   folder,

@@ -1,5 +1,6 @@
 /** Autopilot, autoscaling and the registry of joined members. The agents' code is loaded only for a member that needs them. */
-import type { Agent, LoadAgent } from '@quorate/cluster'
+import type { Agent } from '@quorate/cluster/agent/agent'
+import type { LoadAgent } from '@quorate/cluster/load/load-agent'
 import type { FeatureWith } from '../../core/feature.ts'
 import type { ServerCore } from '../../core/server-core.ts'
 

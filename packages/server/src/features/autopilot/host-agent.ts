@@ -1,15 +1,14 @@
 /** Runs the cluster agent and the load agent in a member of an ensemble. This module is loaded only if the server needs an agent. */
 import { randomUUID } from 'node:crypto'
-import {
-  Agent,
-  type AgentPorts,
-  leaderReportOf,
-  LoadAgent,
-  type LoadPolicy,
-} from '@quorate/cluster'
-import type { AutopilotConfig } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
-import { absent, type Tree } from '@quorate/tree'
+import { Agent } from '@quorate/cluster/agent/agent'
+import type { AgentPorts } from '@quorate/cluster/agent/agent-ports'
+import { leaderReportOf } from '@quorate/cluster/agent/leader-report'
+import { LoadAgent } from '@quorate/cluster/load/load-agent'
+import type { LoadPolicy } from '@quorate/cluster/load/observer-demand'
+import type { AutopilotConfig } from '@quorate/config/scaling/autopilot-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { absent } from '@quorate/tree/store/node-store'
+import type { Tree } from '@quorate/tree/tree'
 import { agentClient } from '../../core/agent-client.ts'
 import type { Ensemble } from '../../ensemble/ensemble.ts'
 import { monotonicMs, Timers } from '../../event-loop/timers.ts'

@@ -1,6 +1,6 @@
 /** The metrics of autopilot and autoscaling. */
-import type { LoadAgent } from '@quorate/cluster'
-import { gauge, type MetricSet, metricSet, secondsOf } from '@quorate/replica/internal'
+import type { LoadAgent } from '@quorate/cluster/load/load-agent'
+import { gauge, metricSet, type MetricSet, secondsOf } from '@quorate/replica/monitoring/metric-set'
 import { type AutopilotReport, autopilotReport } from '../../four-letter-words/autopilot-word.ts'
 import type { AutopilotView } from './feature.ts'
 

@@ -1,6 +1,7 @@
 /** Holds the server's backup schedule. A reload may create it, end it, or replace it with one for another directory. */
-import type { BackupSchedule, BackupStatus } from '@quorate/backup'
-import type { ServerConfig } from '@quorate/config'
+import type { BackupSchedule } from '@quorate/backup/schedule/backup-schedule'
+import type { BackupStatus } from '@quorate/backup/schedule/backup-status'
+import type { ServerConfig } from '@quorate/config/server-config'
 import type { createSchedule, ServerParts } from './node-schedule.ts'
 
 let create: typeof createSchedule | undefined

@@ -6,9 +6,10 @@
  * 2. No child is started while a killed one is still stuck in the kernel.
  */
 import { type ChildProcess, fork } from 'node:child_process'
-import { type BackupDirectory, type DirectoryCalls, DirectoryError } from '@quorate/backup'
-import { isBucketUrl } from '@quorate/config/internal'
-import { entryUrl } from '@quorate/protocol/internal'
+import type { BackupDirectory } from '@quorate/backup/directory/backup-directory'
+import { type DirectoryCalls, DirectoryError } from '@quorate/backup/directory/directory-calls'
+import { isBucketUrl } from '@quorate/config/storage/bucket-url'
+import { entryUrl } from '@quorate/protocol/platform/entry-point'
 import type { DirectorySettings } from './node-directory.ts'
 
 export interface DirectoryCall {

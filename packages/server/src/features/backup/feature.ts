@@ -1,6 +1,6 @@
 /** Scheduled backups. A reload can turn them on, and the schedule's code is loaded only then. */
-import type { ScheduledBackups } from '@quorate/backup'
-import type { Zxid } from '@quorate/protocol'
+import type { ScheduledBackups } from '@quorate/backup/schedule/scheduled-backups'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { FeatureWith } from '../../core/feature.ts'
 import type { ServerCore } from '../../core/server-core.ts'
 import type { MemoryView } from '../memory/feature.ts'

@@ -1,6 +1,6 @@
 /** The metrics of scheduled backups. */
-import type { BackupStatus } from '@quorate/backup'
-import { gauge, type MetricSet, metricSet, secondsOf } from '@quorate/replica/internal'
+import type { BackupStatus } from '@quorate/backup/schedule/backup-status'
+import { gauge, metricSet, type MetricSet, secondsOf } from '@quorate/replica/monitoring/metric-set'
 
 export const backupMetrics: MetricSet<BackupStatus> = metricSet([
   gauge('quorate_backup_age_seconds', 'The age of the last verified backup.', ({ ageMs }) =>

@@ -1,7 +1,7 @@
 /** The clocks, timers and random numbers of backups in a Node.js process. */
 import { randomBytes } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import type { BackupEnvironment } from '@quorate/backup'
+import type { BackupEnvironment } from '@quorate/backup/environment'
 import { describeDiskError } from '../../disk/disk-full.ts'
 import { nativeDecompressor } from '../../platform/native-gzip.ts'
 import { nativePlatform } from '../../platform/native-platform.ts'

@@ -1,6 +1,7 @@
 /** Connects a `BackupSchedule` to a server. This module is loaded only if `quorate.backup.dir` is set. */
-import { BackupSchedule, type BackupSettings, type ScheduleParts } from '@quorate/backup'
-import type { ServerConfig } from '@quorate/config'
+import { BackupSchedule, type ScheduleParts } from '@quorate/backup/schedule/backup-schedule'
+import type { BackupSettings } from '@quorate/backup/schedule/backup-status'
+import type { ServerConfig } from '@quorate/config/server-config'
 import type { Ensemble } from '../../ensemble/ensemble.ts'
 import { carefulAnswerMs } from '../../ensemble/peer-questions.ts'
 import type { PartitionHost } from '../../partitions/partition-host.ts'
@@ -40,7 +41,9 @@ export function createSchedule(
         return partitions.node
       },
       openImage: async () =>
-        (await import('@quorate/partition')).openConsistentImage(partitions.node),
+        (await import('@quorate/partition/backup/consistent-cut')).openConsistentImage(
+          partitions.node,
+        ),
     },
   })
 }

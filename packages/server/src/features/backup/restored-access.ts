@@ -5,20 +5,22 @@
  * 2. If the backup enforces grants, so does the restored state.
  * 3. No message contains a verifier.
  */
-import type { KeptNode } from '@quorate/log'
-import { shellWord } from '@quorate/log/internal'
-import { formatZxid, readAcl, utf8Encode } from '@quorate/protocol'
+import type { KeptNode } from '@quorate/log/backup/backup-state'
+import { shellWord } from '@quorate/log/tools/printable-text'
+import { readAcl } from '@quorate/protocol/client/acl'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { formatZxid } from '@quorate/protocol/txn/zxid'
+import type { AccessPolicy } from '@quorate/replica/access/access-policy'
 import {
   accessAcl,
   accessPath,
-  type AccessPolicy,
   type AccessRules,
   formatAccess,
   type Grant,
-  readAccessPolicy,
   type User,
-} from '@quorate/replica/internal'
-import type { Tree } from '@quorate/tree'
+} from '@quorate/replica/access/access-rules'
+import { readAccessPolicy } from '@quorate/replica/access/stored-access'
+import type { Tree } from '@quorate/tree/tree'
 
 export interface LatestAccess {
   readonly rules: AccessRules

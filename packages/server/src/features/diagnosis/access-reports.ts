@@ -1,6 +1,6 @@
 /** What a member reports about users and grants. Each answer fits into the 1 MiB that a member may send. */
 import { hash } from 'node:crypto'
-import type { RefusalReport } from '@quorate/replica/internal'
+import type { RefusalReport } from '@quorate/replica/access/refusals'
 
 const sessionsMax = 32_768
 const refusalsMax = 2_048

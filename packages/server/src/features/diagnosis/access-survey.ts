@@ -5,16 +5,16 @@
  * 2. The work yields to the event loop, and a page fits into one answer. No hash of a password leaves the member.
  */
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
-import type { SessionId } from '@quorate/protocol'
-import { unlessThrown } from '@quorate/protocol/internal'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { unlessThrown } from '@quorate/protocol/platform/if-readable'
+import { AccessError } from '@quorate/replica/access/access-rules'
 import {
-  AccessError,
   ChangeEffect,
   type Holding,
   type RulesPatch,
   type SessionEffect,
-  subjectsByPreference,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/access/change-effect'
+import { subjectsByPreference } from '@quorate/replica/access/refusals'
 import type { EphemeralListing } from '../../four-letter-words/inspected-server.ts'
 import type { PartitionHost } from '../../partitions/partition-host.ts'
 import type { ReplicaDriver } from '../../replica-driver.ts'

@@ -1,7 +1,8 @@
 /** The log events that explain an expired session and a slow request. */
-import type { LogCode } from '@quorate/consensus'
-import { formatSessionId, opName } from '@quorate/protocol'
-import type { AnsweredRequest } from '@quorate/replica'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { opName } from '@quorate/protocol/client/op-code'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
+import type { AnsweredRequest } from '@quorate/replica/monitoring/service-observer'
 import type { LogLine } from '../../logging/server-log.ts'
 import { type EventWindow, overlapMs, type StallEvent } from './server-events.ts'
 import { lastContactOf, type Verdict } from './session-cause.ts'

@@ -1,5 +1,5 @@
 /** The recent history behind the console's charts. It is recorded from the start, so that a chart is full when it is opened. */
-import type { RequestLatenciesView } from '@quorate/replica'
+import type { RequestLatenciesView } from '@quorate/replica/monitoring/request-latencies'
 import { alignedDelayMs } from '../../event-loop/timers.ts'
 import type { ServerInspection } from '../../monitoring/server-inspection.ts'
 import type { ServerMetrics } from '../../monitoring/server-metrics.ts'

@@ -2,16 +2,12 @@
  * Lets the admin server of one member read the records of the others, and end a session on them. The questions travel between the quorum
  * ports, so the other members need no admin server and no client address in their lines.
  */
-import type { ServerConfig } from '@quorate/config'
-import type { SessionId } from '@quorate/protocol'
-import {
-  journalSettingsOf,
-  noRefusals,
-  noTraffic,
-  type RefusalReport,
-  type RulesPatch,
-  type TrafficReport,
-} from '@quorate/replica/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { RulesPatch } from '@quorate/replica/access/change-effect'
+import { noRefusals, type RefusalReport } from '@quorate/replica/access/refusals'
+import { noTraffic, type TrafficReport } from '@quorate/replica/admission/traffic-report'
+import { journalSettingsOf } from '@quorate/replica/change-journal/journal-settings'
 import {
   answerFrom,
   type NoAnswer,

@@ -1,14 +1,18 @@
 /** Records a server's events and how its sessions ended, logs expiries and slow requests, and exposes these to the admin server. */
-import type { ServerConfig } from '@quorate/config'
-import type { LogCode, Membership, MembershipStore, Role } from '@quorate/consensus'
-import { formatHostPort, OpCode } from '@quorate/protocol'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
+import type { Role } from '@quorate/consensus/engine/terms'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { formatHostPort } from '@quorate/protocol/peer/host-port'
+import type { ServerReplica } from '@quorate/replica/composition/server-replica'
+import type { ClientConnection } from '@quorate/replica/connection/client-connection'
 import type {
   AnsweredRequest,
-  ClientConnection,
   Disconnection,
-  ServerReplica,
   SessionEnding,
-} from '@quorate/replica'
+} from '@quorate/replica/monitoring/service-observer'
 import { type ServerObserver, slowRequestMsOf } from '../../core/server-observers.ts'
 import { monotonicMs } from '../../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../../logging/server-log.ts'

@@ -1,6 +1,8 @@
 /** A bounded record of what happened to this server. Each kind has its own limit. Times are on the monotonic clock. */
-import { formatServerLine, type Member, type Membership } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
+import type { Member } from '@quorate/consensus/quorum/member'
+import type { Membership } from '@quorate/consensus/quorum/membership'
+import { formatServerLine } from '@quorate/consensus/quorum/server-line'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { Recent } from '../../monitoring/recent.ts'
 
 export interface Leadership {

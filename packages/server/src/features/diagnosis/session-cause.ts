@@ -1,5 +1,5 @@
 /** Derives why a session ended from what this server saw. If the facts allow more than one cause, the cause is `unknown`. */
-import type { Disconnection, SessionHolder } from '@quorate/replica'
+import type { Disconnection, SessionHolder } from '@quorate/replica/monitoring/service-observer'
 import { type EventWindow, overlapMs } from './server-events.ts'
 
 export type EndCause =

@@ -4,15 +4,12 @@
  * 1. There is at most one disconnected entry per live session.
  * 2. Closed and expired sessions have separate limits, so that short-lived clients do not displace the record of an expiry.
  */
-import type { SessionId } from '@quorate/protocol'
-import {
-  type ClientConnection,
-  type Disconnection,
-  type SessionEnding,
-  TransientMap,
-} from '@quorate/replica'
-import type { Tree } from '@quorate/tree'
-import { identityName, userScheme } from '@quorate/tree/internal'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { TransientMap } from '@quorate/replica/collections/transient-map'
+import type { ClientConnection } from '@quorate/replica/connection/client-connection'
+import type { Disconnection, SessionEnding } from '@quorate/replica/monitoring/service-observer'
+import type { Tree } from '@quorate/tree/tree'
+import { identityName, userScheme } from '@quorate/tree/acl/identity'
 import { Recent } from '../../monitoring/recent.ts'
 import type { EndFacts, LastConnection } from './session-cause.ts'
 

@@ -1,5 +1,5 @@
 /** Counts this server's watches by subtree. One call covers a few thousand, so that the event loop is not blocked. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { PartitionHost } from '../../partitions/partition-host.ts'
 import type { ReplicaDriver } from '../../replica-driver.ts'
 

@@ -6,19 +6,18 @@
  * 3. The top node's own values need nothing more. Nor do those of an earlier node there that it could read and nobody administered.
  */
 import type { ZooKeeper } from '@quorate/client/core'
-import { readSubtreePage } from '@quorate/client/internal'
-import { unless } from '@quorate/client/internal-core'
-import type { ServerConfig } from '@quorate/config'
-import { type Acl, ChangeStatus, ChangeType, Perms, type SubtreeRecord } from '@quorate/protocol'
-import { CodedError } from '@quorate/protocol/internal'
-import {
-  type AccessState,
-  forgets,
-  type ForgottenPath,
-  isBeforeGrant,
-  pastBoundsOf,
-} from '@quorate/replica/internal'
-import { type Identity, isAllowed, isSuper } from '@quorate/tree'
+import { readSubtreePage } from '@quorate/client/changes/undo-calls'
+import { unless } from '@quorate/client/zookeeper-error'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { ChangeStatus, ChangeType } from '@quorate/protocol/client/change-records'
+import type { SubtreeRecord } from '@quorate/protocol/client/subtree-records'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
+import type { AccessState } from '@quorate/replica/access/access-state'
+import { forgets, type ForgottenPath } from '@quorate/replica/access/forgotten-paths'
+import { isBeforeGrant, pastBoundsOf } from '@quorate/replica/access/past-bounds'
+import { isAllowed } from '@quorate/tree/acl/acl-check'
+import { type Identity, isSuper } from '@quorate/tree/acl/identity'
 
 export class Refusal extends CodedError<'NoAuth' | 'NoNode' | 'FORGET_REFUSED'> {}
 

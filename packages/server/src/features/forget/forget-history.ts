@@ -2,12 +2,26 @@
 import { addAbortListener } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { readAcl, type ZooKeeper } from '@quorate/client/core'
-import { lenientText, unless } from '@quorate/client/internal-core'
-import { clusterPath } from '@quorate/cluster'
-import { type ForgetReply, formatSessionId, pathProblem, type Zxid } from '@quorate/protocol'
-import { isAtOrBelow, loginAdvice } from '@quorate/protocol/internal'
-import * as replica from '@quorate/replica/internal'
-import { isSuper } from '@quorate/tree'
+import { lenientText } from '@quorate/client/codecs/value-codec'
+import { unless } from '@quorate/client/zookeeper-error'
+import { clusterPath } from '@quorate/cluster/registry/registry-format'
+import { pathProblem } from '@quorate/protocol/client/path'
+import type { ForgetReply } from '@quorate/protocol/client/subtree-records'
+import { formatSessionId, type Zxid } from '@quorate/protocol/txn/zxid'
+import { loginAdvice } from '@quorate/protocol/client/login-advice'
+import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import {
+  addForgotten,
+  type ForgetClient,
+  forgottenPath,
+  type ForgottenPath,
+  parseForgotten,
+  singleZxidOf,
+} from '@quorate/replica/access/forgotten-paths'
+import { usersOf as auditUsersOf } from '@quorate/replica/audit/auditor'
+import { mayReadHistory } from '@quorate/replica/change-streams/serving/past-guard'
+import { accessAcl } from '@quorate/replica/access/access-rules'
+import { isSuper } from '@quorate/tree/acl/identity'
 import { agentClient } from '../../core/agent-client.ts'
 import type { ServerCore } from '../../core/server-core.ts'
 import type { ForgetReport, MemberReports } from '../diagnosis/member-reports.ts'
@@ -29,7 +43,7 @@ const confirmMsMax = 5_000
 /** Rejects if the outcome is unknown. */
 export async function forgetHistory(
   parts: ForgetParts,
-  client: replica.ForgetClient,
+  client: ForgetClient,
   path: string,
 ): Promise<Partial<ForgetReply>> {
   if (pathProblem(path) !== undefined || isAtOrBelow(path, '/zookeeper'))
@@ -38,7 +52,7 @@ export async function forgetHistory(
   const { config, log, inspection, security } = core
   signal.throwIfAborted()
   const ip = client.link.remoteAddress
-  const users = replica.auditUsersOf(client.identities)
+  const users = auditUsersOf(client.identities)
   const session = formatSessionId(client.sessionId)
   const zk = agentClient(core.clientPort)
   using _ = addAbortListener(signal, () => void zk.close({ deadlineMs: 0 }).catch(() => {}))
@@ -48,7 +62,7 @@ export async function forgetHistory(
     ])
   try {
     // Forgetting takes away the administrator's undo, and its refusals tell what the history holds.
-    if (!replica.mayReadHistory(config, client.identities))
+    if (!mayReadHistory(config, client.identities))
       throw new Refusal('NoAuth', `Forgetting values needs a verified login. ${loginAdvice}`)
     await zk.sync('/zookeeper')
     const reports = await checkMembers(parts)
@@ -69,7 +83,7 @@ export async function forgetHistory(
       code: 'ok',
       expiresAtMs: entry.timeMs + retainedMs,
       snapshotCount: counts.includes(0) ? 0 : Math.max(...counts),
-      until: { timeMs: entry.timeMs, zxid: replica.singleZxidOf(entry) },
+      until: { timeMs: entry.timeMs, zxid: singleZxidOf(entry) },
       ...(late.length > 0 && {
         code: 'FORGET_UNCONFIRMED',
         message: `The earlier values of ${path} are forgotten, except on ${late.map(([id]) => `server ${id}`).join(' and ')}, which did not confirm it. A server forgets them as it catches up, unless it runs an earlier release. Start or remove it, and repeat the command to be sure. Disks and backups still hold the bytes.`,
@@ -120,20 +134,20 @@ async function askMembers(
 
 async function store(
   zk: ZooKeeper,
-  entry: replica.ForgottenPath,
-  limits: Parameters<typeof replica.addForgotten>[2],
+  entry: ForgottenPath,
+  limits: Parameters<typeof addForgotten>[2],
 ): Promise<Zxid> {
-  const { forgottenPath: path, accessAcl } = replica
+  const path = forgottenPath
   for (const [node, acl] of [
     [clusterPath, readAcl],
     [path, accessAcl],
   ] as const)
     await unless(zk.create(node, '', { codec: 'utf8', acl }), 'NodeExists')
   const add = (text: string): string => {
-    const entries = replica.parseForgotten(text)
+    const entries = parseForgotten(text)
     if (entries === 'unreadable')
       throw new Refusal('FORGET_REFUSED', `Cannot read ${path}. Upgrade this server.`)
-    const added = replica.addForgotten(entries, entry, limits)
+    const added = addForgotten(entries, entry, limits)
     if (added !== undefined) return added
     const full = `The list of forgotten paths would exceed ${limits.bytesMax} bytes. Forget a common ancestor of earlier paths, or ask an administrator.`
     throw new Refusal('FORGET_REFUSED', full)

@@ -5,9 +5,9 @@
  * 2. Other clients' requests run one by one with a pause, and those of administrators do not wait for them.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ForgetReply } from '@quorate/protocol'
-import type { ForgetClient, ForgetHandler } from '@quorate/replica/internal'
-import { isSuper } from '@quorate/tree'
+import type { ForgetReply } from '@quorate/protocol/client/subtree-records'
+import type { ForgetClient, ForgetHandler } from '@quorate/replica/access/forgotten-paths'
+import { isSuper } from '@quorate/tree/acl/identity'
 import type { ForgetParts } from './forget-history.ts'
 
 const pending: ForgetReply = { code: 'pending', message: '', expiresAtMs: 0, snapshotCount: 0 }

@@ -5,9 +5,11 @@
  * 2. Only the leader checks a request, because only it knows who is caught up. Other members pass the request on.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { EngineStatus, LogCode } from '@quorate/consensus'
-import { isLearnerInSync, labelsIn } from '@quorate/consensus/internal'
-import type { GroupStatus } from '@quorate/partition'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { isLearnerInSync } from '@quorate/consensus/quorum/health'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
+import type { GroupStatus } from '@quorate/partition/model/commands'
 import type { Ensemble } from '../../ensemble/ensemble.ts'
 import { monotonicMs } from '../../event-loop/timers.ts'
 import { carefulAnswerMs } from '../../ensemble/peer-questions.ts'

@@ -1,5 +1,5 @@
 /** The refusals and failures of a leadership transfer or a drain. */
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 export type MaintenanceErrorCode =
   /** This server has no leader now. */

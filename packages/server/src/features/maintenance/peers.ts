@@ -1,5 +1,6 @@
 /** What a member learns about the others for a transfer or a drain, by asking them. */
-import { type GroupHealth, isWeighted, toleranceOf, labelsIn } from '@quorate/consensus/internal'
+import { type GroupHealth, isWeighted, toleranceOf } from '@quorate/consensus/quorum/health'
+import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import type { Ensemble } from '../../ensemble/ensemble.ts'
 import { carefulAnswerMs, type NoAnswer } from '../../ensemble/peer-questions.ts'
 

@@ -6,9 +6,9 @@
  * 3. Far from its limits, the monitor takes one sample per second and reclaims nothing.
  * 4. Unless the budget is configured, it follows the process's memory limit, which is read in the background.
  */
-import type { ServerConfig } from '@quorate/config'
-import { isBucketUrl } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { isBucketUrl } from '@quorate/config/storage/bucket-url'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import { alignedDelayMs } from '../../event-loop/timers.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import { inMebibytes, memoryBudgetOf, structureBytesOf } from '../../memory/memory-budget.ts'

@@ -1,5 +1,5 @@
 /** The metrics of the memory budget. */
-import { counter, gauge, type MetricSet, metricSet } from '@quorate/replica/internal'
+import { counter, gauge, metricSet, type MetricSet } from '@quorate/replica/monitoring/metric-set'
 import type { MemoryView } from './feature.ts'
 
 const numbersByLevel = { ok: 0, low: 1, full: 2 }

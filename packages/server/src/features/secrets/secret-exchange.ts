@@ -5,7 +5,7 @@
  * 2. A key or a password is sent only to a member that lacks it.
  * 3. Proposals are settled when a quorum has been heard and no question is in flight. A later member hears one of that quorum.
  */
-import type { Membership } from '@quorate/consensus'
+import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { NoAnswer } from '../../ensemble/peer-questions.ts'
 import { type EnsembleSecret, issuesComputed } from '../../secrets/ensemble-secret.ts'
 import { type Offer, precedes } from '../../secrets/offer.ts'

@@ -1,5 +1,5 @@
 /** Writes the ensemble's secret and the administrator's password in the background, and again after a failure. */
-import type { SessionProtection } from '@quorate/cluster'
+import type { SessionProtection } from '@quorate/cluster/join/session-secret'
 import type { ServerCore } from '../../core/server-core.ts'
 import { describeDiskError } from '../../disk/disk-full.ts'
 import { issuesComputed } from '../../secrets/ensemble-secret.ts'

@@ -1,5 +1,7 @@
 /** Remembers the error in the latest reply, until the tracer learns which request that has answered. */
-import { ErrorCode, OpCode, readInt32 } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
 
 /** The xid, the zxid and the error. */
 const headerBytes = 16

@@ -1,8 +1,9 @@
 /** Traces the requests of a server's clients and the transactions of its replicas. This module is loaded only if tracing is on. */
 import { performance } from 'node:perf_hooks'
-import { OpCode, type Zxid } from '@quorate/protocol'
-import type { TracedClient, TracedRequest } from '@quorate/replica/internal'
-import { changesTree } from '@quorate/replica/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { TracedClient, TracedRequest } from '@quorate/replica/front/request-tracer'
+import { changesTree } from '@quorate/replica/front/operations'
 import type { Tracer } from '../../core/tracer.ts'
 import { ExportThread, type ExportOptions } from './export-thread.ts'
 import { LastReply } from './last-reply.ts'

@@ -7,7 +7,8 @@
  *    a read, so reads must not displace the writes that other servers keep.
  * 3. A second is extended while slow requests keep ending, so that servers do not divide a batch of commits at different points.
  */
-import { tracedXidMin, withoutMark } from '@quorate/protocol/internal'
+import { tracedXidMin } from '@quorate/protocol/client/trace-keys'
+import { withoutMark } from '@quorate/protocol/client/xid-ranges'
 import type { Timing } from './trace-spans.ts'
 
 export const rankCount: number = 2 ** 30

@@ -4,8 +4,11 @@
  * 1. No part of a span, not even an ID, depends on a session ID, because a session's password can follow from that.
  */
 import { hash } from 'node:crypto'
-import { ErrorCode, errorName, OpCode, opName, type Zxid } from '@quorate/protocol'
-import { tracedCallKey, tracedXidMin, withoutMark } from '@quorate/protocol/internal'
+import { ErrorCode, errorName } from '@quorate/protocol/client/error-code'
+import { OpCode, opName } from '@quorate/protocol/client/op-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { tracedCallKey, tracedXidMin } from '@quorate/protocol/client/trace-keys'
+import { withoutMark } from '@quorate/protocol/client/xid-ranges'
 
 interface Identity {
   readonly xid: number

@@ -1,7 +1,10 @@
 /** Times the transactions of one replica. Each that may turn out to be exported has a row of numbers until it is durable and applied. */
 import { performance } from 'node:perf_hooks'
-import type { Role } from '@quorate/consensus'
-import { OpCode, readInt32, readLong, txnType, type Zxid } from '@quorate/protocol'
+import type { Role } from '@quorate/consensus/engine/terms'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import { txnType } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { TxnTracer } from '../../core/tracer.ts'
 import { rankCount, rankOf, TraceSelection } from './trace-selection.ts'
 import type { TxnTiming } from './trace-spans.ts'

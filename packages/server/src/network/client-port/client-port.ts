@@ -5,18 +5,18 @@
  * Compatibility: the port is opened when the server can serve; Apache ZooKeeper opens it first, and a client may connect
  * to a server that never answers it.
  */
-import { plainAddress } from '@quorate/client/internal'
-import type {
-  ClientTlsConfig,
-  ConnectionThrottleOptions,
-  FourLetterWord,
-} from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
-import type { MoveNotice } from '@quorate/protocol'
-import { type ConnectionView, type SessionAttempt, TransientMap } from '@quorate/replica'
+import { plainAddress } from '@quorate/client/node/host-resolver'
+import type { FourLetterWord } from '@quorate/config/admin/words'
+import type { ClientTlsConfig } from '@quorate/config/security/client-tls-config'
+import type { ConnectionThrottleOptions } from '@quorate/config/server-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { MoveNotice } from '@quorate/protocol/client/connect-records'
+import { TransientMap } from '@quorate/replica/collections/transient-map'
+import type { ConnectionView } from '@quorate/replica/monitoring/inspection'
+import type { SessionAttempt } from '@quorate/replica/replica-options'
 import { hasDescriptorLeft } from '../descriptor-reserve.ts'
 import { admitConnection } from '../descriptor-shares.ts'
-import type { Identity } from '@quorate/tree'
+import type { Identity } from '@quorate/tree/acl/identity'
 import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
 import type { Accepted } from '../sockets/acceptance.ts'
 import { clientSocketOf } from '../sockets/bare-socket.ts'

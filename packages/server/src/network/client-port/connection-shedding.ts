@@ -8,9 +8,9 @@
  * 4. Rebalancing never closes the connection of a client that got a notice, or of a session that is local or owns ephemeral nodes.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { shuffled } from '@quorate/client/internal-core'
-import { drainTimeoutMsDefault } from '@quorate/config/internal'
-import type { SessionId } from '@quorate/protocol'
+import { shuffled } from '@quorate/client/connection/server-list'
+import { drainTimeoutMsDefault } from '@quorate/config/keys/operation-keys'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ServedConnection } from './client-port.ts'
 import type { SocketLink } from './socket-link.ts'
 

@@ -3,8 +3,8 @@
  * empty (see "BLUE: A New Class of Active Queue Management Algorithms"). With the bucket alone, clients that always arrive late starve
  * while tokens are scarce. Random rejection affects all clients equally.
  */
-import type { ConnectionThrottleOptions } from '@quorate/config/internal'
-import type { SessionAttempt } from '@quorate/replica'
+import type { ConnectionThrottleOptions } from '@quorate/config/server-config'
+import type { SessionAttempt } from '@quorate/replica/replica-options'
 
 export class ConnectionThrottle {
   readonly #options: ConnectionThrottleOptions

@@ -2,8 +2,8 @@
  * Classifies a connection by its first four bytes. A client's first frame starts with its length, which is small. The first bytes of the
  * other protocols that reach this port read as a length far above any limit.
  */
-import { type FourLetterWord, isKeeperWord } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
+import { type FourLetterWord, isKeeperWord } from '@quorate/config/admin/words'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import { telnetCloseCode, wordOf } from '../../four-letter-words/word.ts'
 
 export type DetectedProtocol =

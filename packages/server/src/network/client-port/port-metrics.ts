@@ -1,5 +1,5 @@
 /** The metrics of the client port. */
-import { counter, gauge, type MetricSet, metricSet } from '@quorate/replica/internal'
+import { counter, gauge, metricSet, type MetricSet } from '@quorate/replica/monitoring/metric-set'
 import type { ClientPort, ServedConnection } from './client-port.ts'
 import type { ConnectionShedding } from './connection-shedding.ts'
 

@@ -1,8 +1,8 @@
 /** One client's socket: sniffs its first bytes, then hands everything to the replica. */
-import type { FourLetterWord } from '@quorate/config/internal'
-import { readInt32 } from '@quorate/protocol'
-import type { Complete } from '@quorate/protocol/internal'
-import type { ClientLink } from '@quorate/replica'
+import type { FourLetterWord } from '@quorate/config/admin/words'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import type { Complete } from '@quorate/protocol/complete'
+import type { ClientLink } from '@quorate/replica/driver-port'
 import { progressed } from '../../event-loop/progress.ts'
 import { argumentLength } from '../../four-letter-words/word.ts'
 import type { ClientSocket, SocketListener } from '../sockets/client-socket.ts'

@@ -5,7 +5,8 @@
  * Names are resolved on every attempt. While the name service is down, the resolver supplies the last known addresses.
  */
 import { type NetConnectOpts, Socket } from 'node:net'
-import type { DialListener, Dialling, HostPort } from '@quorate/consensus'
+import type { Dialling, DialListener } from '@quorate/consensus/engine/peer-link'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import { readingSocket } from '../sockets/acceptance.ts'
 import { readBuffer } from '../sockets/tcp-handle.ts'
 import { type Enter, PeerSocketLink } from './peer-socket-link.ts'

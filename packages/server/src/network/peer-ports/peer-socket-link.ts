@@ -1,6 +1,6 @@
 /** One connection with another server, on a TCP socket. */
 import type { Socket } from 'node:net'
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import { plainDescriptorOf, unsentBytes, writeAtOnce } from '../sockets/tcp-handle.ts'
 import { WaitingOutput } from '../sockets/waiting-output.ts'
 import { TlsCarrier } from './tls-carrier.ts'

@@ -1,7 +1,7 @@
 /** Applies common options to the sockets between servers, and tracks the open ones. */
 import type { Socket } from 'node:net'
-import { type HostResolver, hostResolver } from '@quorate/client/internal'
-import type { PeerLinkListener } from '@quorate/consensus'
+import { hostResolver, type HostResolver } from '@quorate/client/node/host-resolver'
+import type { PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import { type Enter, PeerSocketLink } from './peer-socket-link.ts'
 import { TlsCarrier } from './tls-carrier.ts'
 

@@ -1,24 +1,23 @@
 /** TLS on the election, quorum and observer master ports, and on the connections to those of other servers. */
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import { type NameService, plainAddress } from '@quorate/client/internal'
-import type { PeerTlsConfig } from '@quorate/config/internal'
-import type { LogCode, PeerLinkListener } from '@quorate/consensus'
-import { describeTlsError } from '@quorate/security'
-import { peerCertificateOf } from '@quorate/security/internal'
+import { type NameService, plainAddress } from '@quorate/client/node/host-resolver'
+import type { PeerTlsConfig } from '@quorate/config/security/peer-tls-config'
+import type { PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { describeTlsError } from '@quorate/security/tls/tls-errors'
 import {
-  acceptTls,
   assertTrusted,
-  CertificateHosts,
-  dialTls,
   HandshakeAborted,
   handshakeOf,
-  HostAliases,
-  type IncomingPeer,
-  type Memberships,
-  PeerVerifier,
-  TlsCredentials,
-} from '@quorate/security/tls'
+  peerCertificateOf,
+} from '@quorate/security/peer-tls/handshake'
+import { CertificateHosts } from '@quorate/security/peer-tls/certificate-hosts'
+import { HostAliases } from '@quorate/security/peer-tls/host-aliases'
+import type { Memberships } from '@quorate/security/peer-tls/member-identities'
+import { type IncomingPeer, PeerVerifier } from '@quorate/security/peer-tls/peer-verifier'
+import { TlsCredentials } from '@quorate/security/tls/credentials'
+import { acceptTls, dialTls } from '@quorate/security/tls/secure-sockets'
 import type { LogSink } from '../../logging/server-log.ts'
 import { type PeerAcceptor, type ConnectionUpgrade, isTlsHandshake } from './peer-sockets.ts'
 import { readingSocket } from '../sockets/acceptance.ts'

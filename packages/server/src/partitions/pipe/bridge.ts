@@ -1,5 +1,5 @@
 /** Joins a connection with another server to a link with a group's thread. */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import type { ThreadLink } from './thread-link.ts'
 
 /** One side is paused while the other has more than this queued. */

@@ -2,7 +2,7 @@
  * One end of a link between two threads. Like a socket, it has a window: bytes beyond it count as queued until the other end has
  * taken them, so a thread that is slow or has paused the link slows the writer down.
  */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 
 /** The interface that a link needs from its pipe. */
 export interface LinkWire {

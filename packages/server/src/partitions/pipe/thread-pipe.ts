@@ -9,7 +9,7 @@
  * several times a second.
  */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
-import { readUint32, writeInt32 } from '@quorate/protocol'
+import { readUint32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import { type LinkWire, ThreadLink } from './thread-link.ts'
 
 /** The receiver changes `data` to `delivered`. */

@@ -10,11 +10,19 @@
 import { access, constants } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import type { EngineStatus, LogCode } from '@quorate/consensus'
-import { type DataFile, listLogs, listSnapshots, type SnapshotFile } from '@quorate/log'
-import { indexAt, replyOf } from '@quorate/log/internal'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import type { FileUpkeep } from '@quorate/replica/internal'
+import type { EngineStatus } from '@quorate/consensus/engine/engine'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import {
+  type DataFile,
+  listLogs,
+  listSnapshots,
+  type SnapshotFile,
+} from '@quorate/log/disk/data-directories'
+import { indexAt } from '@quorate/log/directory/inventory'
+import { replyOf } from '@quorate/log/disk/background'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { FileUpkeep } from '@quorate/replica/persistence/damage/file-upkeep'
 import { readInBackground } from '../../disk/background-files.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import type { ReplicaDriver } from '../../replica-driver.ts'

@@ -6,9 +6,9 @@
  * 2. That ends only with a round which began afterwards, and which has repaired all that it found, while the store is not known to be damaged.
  */
 import { setTimeout } from 'node:timers/promises'
-import type { ServerConfig } from '@quorate/config'
-import { InvariantError } from '@quorate/protocol'
-import type { SpaceLedger } from '@quorate/replica/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { InvariantError } from '@quorate/protocol/platform/invariant'
+import type { SpaceLedger } from '@quorate/replica/directory/space-ledger'
 import { describeDiskError } from '../../disk/disk-full.ts'
 import { alignedDelayMs } from '../../event-loop/timers.ts'
 import type { Machine } from '../../machine.ts'

@@ -1,9 +1,15 @@
 /** Notices that a running replica's files have been deleted. While its directories do not change, a look costs one `stat` for each. */
 import { stat } from 'node:fs/promises'
-import type { ServerConfig } from '@quorate/config'
-import { type DataFile, listLogs, listSnapshots, versionDirectory } from '@quorate/log'
-import { folderOf } from '@quorate/log/internal'
-import { type FileUpkeep, hasVanishedFile } from '@quorate/replica/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import {
+  type DataFile,
+  listLogs,
+  listSnapshots,
+  versionDirectory,
+} from '@quorate/log/disk/data-directories'
+import { folderOf } from '@quorate/log/directory/file-kinds'
+import type { FileUpkeep } from '@quorate/replica/persistence/damage/file-upkeep'
+import { hasVanishedFile } from '@quorate/replica/persistence/damage/vanished-files'
 import { readInBackground } from '../../disk/background-files.ts'
 import { inPoolShare } from '../../disk/pool-shares.ts'
 import type { SnapshotManager } from '../snapshot-manager.ts'

@@ -2,17 +2,18 @@
  * Verifies the log files that a recovery would read, up to a durable transaction. Unlike a recovery, it need not tell a torn write from
  * damage: the last load has truncated torn records, and the scan ends before the writes in flight.
  */
-import type { DataFile } from '@quorate/log'
+import type { DataFile } from '@quorate/log/disk/data-directories'
+import { indexAt } from '@quorate/log/directory/inventory'
+import { isLogGap } from '@quorate/log/directory/log-continuity'
 import {
   endMarker,
   frameStartLength,
-  indexAt,
-  isLogGap,
   isLogHeader,
   logHeaderLength,
   txnZxid,
-} from '@quorate/log/internal'
-import { formatZxid, txnHeaderLength, type Zxid } from '@quorate/protocol'
+} from '@quorate/log/txn-log/log-format'
+import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { nativePlatform } from '../../platform/native-platform.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import { piecesOf, PieceWindow } from './file-pieces.ts'

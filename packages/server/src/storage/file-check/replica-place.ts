@@ -7,14 +7,17 @@
  */
 import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import type { ServerConfig } from '@quorate/config'
+import type { ServerConfig } from '@quorate/config/server-config'
 import {
   parseSnapshotName,
   partitionGuardName,
-  partitionMarkerName,
   versionDirectory,
-} from '@quorate/log'
-import { type DirectoryIdentity, isVolumeGone } from '@quorate/replica/internal'
+} from '@quorate/log/disk/data-directories'
+import { partitionMarkerName } from '@quorate/log/disk/partition-marker'
+import {
+  type DirectoryIdentity,
+  isVolumeGone,
+} from '@quorate/replica/persistence/damage/vanished-files'
 import { syncDirectory } from '../../disk/durable-directory.ts'
 import { inPoolShare } from '../../disk/pool-shares.ts'
 import { DataLock } from '../data-lock.ts'

@@ -1,9 +1,13 @@
 /** Compares the epoch files, the hard state and the markers with what the server has in memory. */
-import { formatHardState, hardStateFileName, parseHardState } from '@quorate/consensus'
-import type { DataFile } from '@quorate/log'
-import { markerBytes } from '@quorate/log/internal'
-import { ifReadable } from '@quorate/protocol/internal'
-import type { FileUpkeep } from '@quorate/replica/internal'
+import {
+  formatHardState,
+  hardStateFileName,
+  parseHardState,
+} from '@quorate/consensus/engine/hard-state'
+import type { DataFile } from '@quorate/log/disk/data-directories'
+import { markerBytes } from '@quorate/log/recovery/checkpoint-marker'
+import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import type { FileUpkeep } from '@quorate/replica/persistence/damage/file-upkeep'
 import { engineMarkerText } from '../data-engine.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import { piecesOf } from './file-pieces.ts'

@@ -1,8 +1,9 @@
 /** Verifies a snapshot by its last seal, which covers every byte before it. It builds no tree, and trusts no length in the file. */
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
-import type { SnapshotFile } from '@quorate/log'
-import { isSeal, sealLength, SnappyFraming } from '@quorate/log/internal'
+import type { SnapshotFile } from '@quorate/log/disk/data-directories'
+import { SnappyFraming } from '@quorate/log/snapshot/snappy'
+import { isSeal, sealLength } from '@quorate/log/snapshot/snapshot-format'
 import { nativePlatform } from '../../platform/native-platform.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import { type Pieces, piecesOf, PieceWindow } from './file-pieces.ts'

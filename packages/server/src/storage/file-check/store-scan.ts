@@ -1,9 +1,9 @@
 /** Reads a RocksDB store and its newest checkpoint, at most one slice per round. A slice opens them again, so no file stays pinned in between. */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
-import { mayBeDamage } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import { entryScript } from '@quorate/protocol/internal'
+import { mayBeDamage } from '@quorate/log/recovery/stored/open-store'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { entryScript } from '@quorate/protocol/platform/entry-point'
 import { StoreFiles } from '../rocksdb/store-files.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import type { Finding } from './finding.ts'

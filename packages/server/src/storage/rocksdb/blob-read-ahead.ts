@@ -7,7 +7,8 @@
  * Nothing depends on the result, so a file that cannot be read or parsed is left to RocksDB.
  */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
-import { compareKeys, keyLengthMax } from '@quorate/tree'
+import { compareKeys } from '@quorate/tree/stored/ports/key-order'
+import { keyLengthMax } from '@quorate/tree/stored/ports/key-value-store'
 
 const fileHeadBytes = 30
 const recordHeadBytes = 32

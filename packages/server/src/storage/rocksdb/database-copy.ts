@@ -5,7 +5,7 @@
 import { constants, fsync, openSync, read, write } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { promisify } from 'node:util'
-import type { ExportedFiles, FilePiece } from '@quorate/tree'
+import type { ExportedFiles, FilePiece } from '@quorate/tree/stored/ports/key-value-store'
 import { syncDirectory } from '../../disk/durable-directory.ts'
 import { closeDescriptor, withDescriptor } from '../../network/descriptor-reserve.ts'
 import { isDatabaseFile, removeQuietly } from './store-files.ts'

@@ -1,6 +1,6 @@
 /** Opens, reads and closes one RocksDB database, and translates its errors. */
 import { existsSync } from 'node:fs'
-import type { KeyRange, KeyValue } from '@quorate/tree'
+import type { KeyRange, KeyValue } from '@quorate/tree/stored/ports/key-value-store'
 import {
   type FlushOptions,
   loadBinding,

@@ -2,7 +2,7 @@
  * Reads keys on Node's thread pool. The transaction log's fsyncs use the same four threads, so reads get at most two of them. A
  * hand-over to a thread costs more than a cached read, so the requests of one event-loop iteration are combined, as are those that wait.
  */
-import type { KeyValueStore } from '@quorate/tree'
+import type { KeyValueStore } from '@quorate/tree/stored/ports/key-value-store'
 import type { Values } from './binding.ts'
 
 type ReadDone = Parameters<KeyValueStore['prefetch']>[1]

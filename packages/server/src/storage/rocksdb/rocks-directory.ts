@@ -1,13 +1,13 @@
 /** A {@link StoreDirectory} of RocksDB databases in a data directory. The binding is loaded when the first one is opened. */
-import { isDirectoryMissing } from '@quorate/log/internal'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { isDirectoryMissing } from '@quorate/log/disk/missing-directory'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type {
-  ImportedFiles,
   KeyValueStore,
   KeyValueView,
-  StoreDirectory,
   StoreDone,
-} from '@quorate/tree'
+} from '@quorate/tree/stored/ports/key-value-store'
+import type { ImportedFiles, StoreDirectory } from '@quorate/tree/stored/ports/store-directory'
 import { bindingVersion } from './binding.ts'
 import { exportedFiles, PieceWriter } from './database-copy.ts'
 import { createDatabase, getValue, openDatabase, scanRange } from './database.ts'

@@ -3,7 +3,8 @@
  * write buffers, so a flush saves whole batches. There is no write-ahead log: a batch is durable once it is flushed.
  */
 import { setImmediate } from 'node:timers/promises'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type ExportedFiles,
   keyLengthMax,
@@ -14,8 +15,8 @@ import {
   type StoreDone,
   type StoreStatistics,
   type StoreWriteOptions,
-  type WriteBatch,
-} from '@quorate/tree'
+} from '@quorate/tree/stored/ports/key-value-store'
+import type { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 import { loadBinding, type NativeDatabase, type NativeTransaction } from './binding.ts'
 import { BlobReadAhead } from './blob-read-ahead.ts'
 import {

@@ -1,18 +1,19 @@
 /** Measures, verifies and removes a replica's files for the code that decides about them. */
 import { rm, stat } from 'node:fs/promises'
-import type { ServerConfig } from '@quorate/config'
-import { isSameFileSystem } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
-import type { Disk, Done, Reply, SnapshotFile } from '@quorate/log'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { isSameFileSystem } from '@quorate/config/storage/paths'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { SnapshotFile } from '@quorate/log/disk/data-directories'
+import type { Disk, Done, Reply } from '@quorate/log/disk/disk'
+import { fileKinds } from '@quorate/log/directory/file-kinds'
 import {
-  fileKinds,
   type Inventory,
   type ListedFile,
   type StoredFile,
-  whenRead,
   withSizes,
-} from '@quorate/log/internal'
-import type { DirectoryPort } from '@quorate/replica/internal'
+} from '@quorate/log/directory/inventory'
+import { whenRead } from '@quorate/log/disk/fetched-disk'
+import type { DirectoryPort } from '@quorate/replica/directory/data-directory'
 import { replyWith } from '../../disk/background-files.ts'
 import { NodeDisk } from '../../disk/node-disk.ts'
 import { inPoolShare } from '../../disk/pool-shares.ts'

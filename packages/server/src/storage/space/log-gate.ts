@@ -4,7 +4,8 @@
  * 1. Writes start in the order of their calls.
  * 2. A write waits only beyond the credit and the overdraft, while space is being freed, and no longer than it would take at the minimum rate.
  */
-import { type DiskFile, handOver } from '@quorate/log'
+import type { DiskFile } from '@quorate/log/disk/disk'
+import { handOver } from '@quorate/log/disk/steps'
 
 export interface LogGateOwner {
   /** The log has grown by the step of the last grant, or has used up its credit. */

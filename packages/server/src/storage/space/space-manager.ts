@@ -2,28 +2,20 @@
  * Runs a replica's `DirectoryManager`, and acts on its measurements (ADR 69): it takes snapshots early, compacts the store, and limits how
  * fast the log may grow. It removes nothing by itself.
  */
-import type { ServerConfig } from '@quorate/config'
-import type { LogCode } from '@quorate/consensus'
-import type { Disk } from '@quorate/log'
-import {
-  bytesOf,
-  mayPurgeEarly,
-  ofKind,
-  preallocationStepMax,
-  type Volume,
-} from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
-import {
-  DataDirectory,
-  DirectoryManager,
-  type Measurement,
-  purgeOnce,
-  runTask,
-  SpaceLedger,
-  type SpacePlan,
-  treeBytesOf,
-  type Volumes,
-} from '@quorate/replica/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { Disk } from '@quorate/log/disk/disk'
+import type { Volume } from '@quorate/log/directory/file-kinds'
+import { bytesOf, ofKind } from '@quorate/log/directory/inventory'
+import { mayPurgeEarly } from '@quorate/log/directory/removal'
+import { preallocationStepMax } from '@quorate/log/txn-log/preallocation'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { DataDirectory } from '@quorate/replica/directory/data-directory'
+import { DirectoryManager, type Measurement } from '@quorate/replica/directory/directory-manager'
+import { runTask } from '@quorate/replica/directory/disk-task'
+import { purgeOnce } from '@quorate/replica/directory/make-room'
+import { SpaceLedger, treeBytesOf } from '@quorate/replica/directory/space-ledger'
+import type { SpacePlan, Volumes } from '@quorate/replica/directory/space-plan'
 import { alignedDelayMs } from '../../event-loop/timers.ts'
 import { replyWith } from '../../disk/background-files.ts'
 import { isDiskFull } from '../../disk/disk-full.ts'

@@ -1,18 +1,18 @@
 /** Frees disk space while a full disk keeps the replicas of a server from running. */
-import type { ServerConfig } from '@quorate/config'
-import { isSameFileSystem } from '@quorate/config/internal'
-import type { LogCode } from '@quorate/consensus'
-import { replyOf } from '@quorate/log/internal'
+import type { ServerConfig } from '@quorate/config/server-config'
+import { isSameFileSystem } from '@quorate/config/storage/paths'
+import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import { replyOf } from '@quorate/log/disk/background'
+import { DataDirectory } from '@quorate/replica/directory/data-directory'
+import { runTask } from '@quorate/replica/directory/disk-task'
 import {
-  DataDirectory,
   estimatedLack,
   type Lack,
   makeRoom,
-  reportDelayMsMax,
-  roomUnits,
-  runTask,
   stoppedDataOf,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/directory/make-room'
+import { roomUnits } from '@quorate/replica/directory/space-plan'
+import { reportDelayMsMax } from '@quorate/replica/directory/volume-watch'
 import type { LogSink } from '../../logging/server-log.ts'
 import { type Machine, spaceIn, type VolumeSpace } from '../../machine.ts'
 import type { DataProblem } from '../../monitoring/data-problems.ts'

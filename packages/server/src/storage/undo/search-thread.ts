@@ -5,9 +5,9 @@
  * 2. The searches that wait, and the threads of all replicas together, are limited.
  */
 import { Worker } from 'node:worker_threads'
-import type { UndoSources } from '@quorate/log/internal'
-import { entryScript } from '@quorate/protocol/internal'
-import type { FoundValues } from '@quorate/replica/internal'
+import type { UndoSources } from '@quorate/log/directory/undo-files'
+import { entryScript } from '@quorate/protocol/platform/entry-point'
+import type { FoundValues } from '@quorate/replica/change-journal/value-archive'
 import type { Search, SearchResult } from './value-search.ts'
 
 export interface SearchThreadParts {

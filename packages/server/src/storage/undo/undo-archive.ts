@@ -1,12 +1,13 @@
 /** Answers a replica's requests for old values from its snapshots, checkpoints and logs (ADR 71). */
-import { indexAt, listFiles, type UndoSources, undoSourcesOf } from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
+import { indexAt, listFiles } from '@quorate/log/directory/inventory'
+import { type UndoSources, undoSourcesOf } from '@quorate/log/directory/undo-files'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type {
-  DirectoryManager,
   FoundValues,
   ValueArchive,
   WantedValue,
-} from '@quorate/replica/internal'
+} from '@quorate/replica/change-journal/value-archive'
+import type { DirectoryManager } from '@quorate/replica/directory/directory-manager'
 import { readInBackground } from '../../disk/background-files.ts'
 import { memoryBudgetOf } from '../../memory/memory-budget.ts'
 import type { ReplicaDriver } from '../../replica-driver.ts'

@@ -6,32 +6,27 @@
  */
 import { existsSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
+import { parseSnapshotName } from '@quorate/log/disk/data-directories'
+import type { DiskFile } from '@quorate/log/disk/disk'
+import { asError } from '@quorate/log/log-error'
+import { readSnapshot } from '@quorate/log/snapshot/snapshot-reader'
+import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
+import { frameStartLength, isSuccessor } from '@quorate/log/txn-log/log-format'
+import type { ListedFile } from '@quorate/log/directory/inventory'
+import { isCheckpoint, type UndoSources } from '@quorate/log/directory/undo-files'
+import { readInt32, spanEquals } from '@quorate/protocol/jute/bytes'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { FoundValues, WantedValue } from '@quorate/replica/change-journal/value-archive'
+import type { KeyValueReader } from '@quorate/tree/stored/ports/key-value-store'
 import {
-  asError,
-  type DiskFile,
-  isSuccessor,
-  LogFileReader,
-  parseSnapshotName,
-  readSnapshot,
-} from '@quorate/log'
-import {
-  frameStartLength,
-  isCheckpoint,
-  type ListedFile,
-  type UndoSources,
-} from '@quorate/log/internal'
-import { readInt32, spanEquals, utf8Decode, utf8Encode, type Zxid } from '@quorate/protocol'
-import type { FoundValues, WantedValue } from '@quorate/replica/internal'
-import type { KeyValueReader } from '@quorate/tree'
-import {
-  controlPath,
-  isWithin,
-  readData,
-  readNode,
   storedValueAt,
   type WrittenValue,
   writtenValuesOf,
-} from '@quorate/tree/internal'
+} from '@quorate/tree/apply/written-values'
+import { isWithin } from '@quorate/tree/partition/subtree-order'
+import { controlPath } from '@quorate/tree/prepare/reserved-paths'
+import { readData, readNode } from '@quorate/tree/stored/format/node-record'
 import { NodeDisk } from '../../disk/node-disk.ts'
 import { nativeDecompressor as decompressor } from '../../platform/native-gzip.ts'
 import { nativePlatform as platform } from '../../platform/native-platform.ts'

@@ -1,7 +1,7 @@
 /** Transfers, drains and restarts under load, which Quorate's client must not notice. */
 import assert from 'node:assert/strict'
 import { describe, it, type TestContext } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames } from '@quorate/consensus/engine/engine'
 import { freePorts } from '../../../../../harness/ports.ts'
 import { until } from '../../../../../harness/wait.ts'
 import { PeerQuestions } from '../../../src/ensemble/peer-questions.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { resolveConfig } from '@quorate/config'
+import { resolveConfig } from '@quorate/config/server-config'
 import { traceSettingsOf, type Variables } from '../../../src/features/tracing/trace-settings.ts'
 import { LineLog } from '../../../../../harness/line-log.ts'
 

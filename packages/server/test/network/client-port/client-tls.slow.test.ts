@@ -10,19 +10,19 @@ import { text as textOf } from 'node:stream/consumers'
 import { describe, it, type TestContext } from 'node:test'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { ZooKeeper } from '@quorate/client'
-import { resolveConfig } from '@quorate/config'
+import { resolveConfig } from '@quorate/config/server-config'
+import { Perms } from '@quorate/protocol/client/acl'
 import {
   authPacket,
   createRequest,
-  decode,
-  ErrorCode,
   getDataResponse,
-  JuteReader,
-  OpCode,
   pathWatchRequest,
-  Perms,
-} from '@quorate/protocol'
-import { DevelopmentCa } from '@quorate/security'
+} from '@quorate/protocol/client/client-records'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { DevelopmentCa } from '@quorate/security/development-ca'
 import { startServer } from '../../../src/lifecycle/start-server.ts'
 import { LineLog } from '../../../../../harness/line-log.ts'
 import { noBody, temporaryDirectory, temporaryFile, untilClosed } from '../../server-fixture.ts'

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import {
   Capability,
-  decode,
-  type MoveNotice,
   moveNotice,
+  type MoveNotice,
   replyHeader,
   replyHeaderLength,
-  Xid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/client/connect-records'
+import { Xid } from '@quorate/protocol/client/op-code'
+import { decode } from '@quorate/protocol/jute/codec'
 import { agentClient } from '../../../src/core/agent-client.ts'
 import { startEnsemble } from '../../../../../harness/in-process-ensemble.ts'
 import { startStandalone, untilClosed } from '../../server-fixture.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import type { ConnectionThrottleOptions } from '@quorate/config/internal'
+import type { ConnectionThrottleOptions } from '@quorate/config/server-config'
 import { ConnectionThrottle } from '../../../src/network/client-port/connection-throttle.ts'
 
 function throttle(options: Partial<ConnectionThrottleOptions>, random = () => 0) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { fourLetterWords } from '@quorate/config/internal'
+import { fourLetterWords } from '@quorate/config/admin/words'
 import { detectProtocol } from '../../../src/network/client-port/first-bytes.ts'
 
 function greet(text: string, juteMaxBuffer = 1_048_575) {

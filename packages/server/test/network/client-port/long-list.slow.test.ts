@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { replicaDefaults } from '@quorate/replica'
+import { replicaDefaults } from '@quorate/replica/replica-options'
 import { startStandalone } from '../../server-fixture.ts'
 
 const childCount = 8_000

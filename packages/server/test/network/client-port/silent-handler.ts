@@ -1,4 +1,4 @@
-import type { ClientConnection } from '@quorate/replica'
+import type { ClientConnection } from '@quorate/replica/connection/client-connection'
 import type { ClientPortHandler } from '../../../src/network/client-port/client-port.ts'
 
 /** Takes connections, and serves nobody. */

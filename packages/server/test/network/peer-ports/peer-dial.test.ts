@@ -10,8 +10,9 @@ import {
   type TcpNetConnectOpts,
 } from 'node:net'
 import { afterEach, describe, it } from 'node:test'
-import { HostResolver } from '@quorate/client/internal'
-import type { HostPort, PeerLinkListener } from '@quorate/consensus'
+import { HostResolver } from '@quorate/client/node/host-resolver'
+import type { PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import type { HostPort } from '@quorate/protocol/peer/host-port'
 import { PeerDial } from '../../../src/network/peer-ports/peer-dial.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import { freePort } from '../../../../../harness/ports.ts'

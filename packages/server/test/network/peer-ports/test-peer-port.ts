@@ -1,4 +1,4 @@
-import type { PeerLinkListener } from '@quorate/consensus'
+import type { PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import { PeerPort, type PeerPortOptions } from '../../../src/network/peer-ports/peer-port.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 

@@ -14,8 +14,8 @@ import {
   writeSync,
 } from 'node:fs'
 import { test, type TestContext } from 'node:test'
-import { DiskError } from '@quorate/log'
-import { ErrorCode } from '@quorate/protocol'
+import { DiskError } from '@quorate/log/disk/memory-file'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'
 import { until } from '../../../../../harness/wait.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, globSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 import { createEnsemble } from '../../../../../harness/in-process-ensemble.ts'
 import { LineLog } from '../../../../../harness/line-log.ts'

@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { logName } from '@quorate/log'
-import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from '@quorate/log/internal'
-import { purePlatform } from '@quorate/protocol'
+import { logName } from '@quorate/log/disk/data-directories'
+import {
+  frameLength,
+  logHeaderLength,
+  writeLogHeader,
+  writeRecord,
+} from '@quorate/log/txn-log/log-format'
+import { purePlatform } from '@quorate/protocol/platform/platform'
 import * as fc from 'fast-check'
 import { CheckPacer } from '../../../src/storage/file-check/check-pacer.ts'
 import { type LogRange, scanLog } from '../../../src/storage/file-check/log-scan.ts'

@@ -4,15 +4,15 @@ import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import {
-  type ExportedFiles,
-  type FilePiece,
-  type KeyValueReader,
-  type KeyValueStore,
-  type StoreDirectory,
-  type StoreDone,
-  WriteBatch,
-} from '@quorate/tree'
+import type {
+  ExportedFiles,
+  FilePiece,
+  KeyValueReader,
+  KeyValueStore,
+  StoreDone,
+} from '@quorate/tree/stored/ports/key-value-store'
+import type { StoreDirectory } from '@quorate/tree/stored/ports/store-directory'
+import { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 import { RocksDirectory } from '../../../src/storage/rocksdb/rocks-directory.ts'
 
 export type Entries = Readonly<Record<string, string | undefined>>

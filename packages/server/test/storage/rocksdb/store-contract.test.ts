@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { describe, test, type TestContext } from 'node:test'
-import { keyLengthMax, MemoryStoreDirectory, type StoreDirectory, WriteBatch } from '@quorate/tree'
+import { keyLengthMax } from '@quorate/tree/stored/ports/key-value-store'
+import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
+import type { StoreDirectory } from '@quorate/tree/stored/ports/store-directory'
+import { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 import {
   bytes,
   contents,

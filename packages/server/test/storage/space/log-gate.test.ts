@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { MemoryDisk } from '@quorate/log'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
 import { LogGate } from '../../../src/storage/space/log-gate.ts'
 
 /** The first write fits the overdraft, and the other two wait. */

@@ -3,16 +3,12 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
-import {
-  Capability,
-  ChangeFlag,
-  ChangeStatus,
-  OpCode,
-  pathVersionRequest,
-  subtreeHistoryRequest,
-  subtreePage,
-  utf8Decode,
-} from '@quorate/protocol'
+import { ChangeFlag, ChangeStatus } from '@quorate/protocol/client/change-records'
+import { pathVersionRequest } from '@quorate/protocol/client/client-records'
+import { Capability } from '@quorate/protocol/client/connect-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { subtreeHistoryRequest, subtreePage } from '@quorate/protocol/client/subtree-records'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { RawSession } from '../../../../../harness/raw-session.ts'
 import { until } from '../../../../../harness/wait.ts'
 import { thisMachine } from '../../../src/machine.ts'

@@ -1,19 +1,22 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from '@quorate/log/internal'
 import {
-  encode,
-  OpCode,
-  openAcl,
-  purePlatform,
-  type SessionId,
-  txn,
-  type TxnBody,
-  utf8Decode,
-} from '@quorate/protocol'
-import { listFiles, undoSourcesOf } from '@quorate/log/internal'
-import type { WantedValue } from '@quorate/replica/internal'
+  frameLength,
+  logHeaderLength,
+  writeLogHeader,
+  writeRecord,
+} from '@quorate/log/txn-log/log-format'
+import { openAcl } from '@quorate/protocol/client/acl'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { listFiles } from '@quorate/log/directory/inventory'
+import { undoSourcesOf } from '@quorate/log/directory/undo-files'
+import type { WantedValue } from '@quorate/replica/change-journal/value-archive'
 import * as fc from 'fast-check'
 import { NodeDisk } from '../../../src/disk/node-disk.ts'
 import { keepCommitted } from '../../../src/storage/undo/kept-files.ts'

@@ -1,6 +1,8 @@
 /** What one version of the access rules allows a tenant. It shares no code with the servers' checks. */
-import { digestId, EventType, isSequential } from '@quorate/protocol'
-import type { AccessRules } from '@quorate/replica/internal'
+import { isSequential } from '@quorate/protocol/client/create-mode'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import type { AccessRules } from '@quorate/replica/access/access-rules'
 import type { Operation, WriteOperation } from '../../client/operation.ts'
 import { parentOf, type Step } from '../../history/txn-steps.ts'
 import { isAtOrBelow } from '../../partitions/model/units.ts'

@@ -1,5 +1,5 @@
-import { ErrorCode } from '@quorate/protocol'
-import { accessPath } from '@quorate/replica/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { accessPath } from '@quorate/replica/access/access-rules'
 import type { Operation } from '../../client/operation.ts'
 import type { Observation } from '../../history/observation.ts'
 import { tenantUnits } from '../../workload/tenants.ts'

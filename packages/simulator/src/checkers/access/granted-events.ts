@@ -4,8 +4,10 @@
  * 1. An event is judged by the rules at its change. A missed event that setWatches reports is judged by the rules at that request.
  * 2. The other events are held. They follow the login or the change of the rules that permits them, in order and without a zxid.
  */
-import { ErrorCode, type EventType, type Zxid } from '@quorate/protocol'
-import type { AccessRules } from '@quorate/replica/internal'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { EventType } from '@quorate/protocol/client/watch-event'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { AccessRules } from '@quorate/replica/access/access-rules'
 import type { Replied } from '../../history/observation.ts'
 import { allows, needsToSee } from './access-model.ts'
 

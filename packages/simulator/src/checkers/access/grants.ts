@@ -1,4 +1,4 @@
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { describe } from '../../client/operation.ts'
 import type { Notified, Observation, Replied } from '../../history/observation.ts'
 import { isTenant } from '../../workload/guarded.ts'

@@ -1,4 +1,5 @@
-import { ErrorCode, type SessionId } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { endedKinds } from '../../client/client-watches.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { isTenant } from '../../workload/guarded.ts'

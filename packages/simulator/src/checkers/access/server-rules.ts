@@ -1,6 +1,6 @@
 /** The versions of the access rules that each server has had. */
-import { OpCode } from '@quorate/protocol'
-import { accessPath, type AccessRules } from '@quorate/replica/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { accessPath, type AccessRules } from '@quorate/replica/access/access-rules'
 import { textOf } from '../../client/operation-codec.ts'
 import type { Observation } from '../../history/observation.ts'
 import { rulesIn } from './access-model.ts'

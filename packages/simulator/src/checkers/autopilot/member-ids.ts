@@ -1,4 +1,5 @@
-import { OpCode, type SessionId, type Zxid } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { type Electorate, electorateOf, reconfigurationIn } from '../../history/electorate.ts'
 import type { IdGranted, Observation } from '../../history/observation.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'

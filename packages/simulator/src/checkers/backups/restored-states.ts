@@ -1,4 +1,4 @@
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Restored, RestoreRefused } from '../../history/backup-observation.ts'
 import type { Observation } from '../../history/observation.ts'
 import { isMark } from '../../workload/marks.ts'

@@ -1,4 +1,5 @@
-import { epochOf, ErrorCode, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
 import { formatZxid } from '../../history/txn-history.ts'
 import type { Checker } from '../checker.ts'

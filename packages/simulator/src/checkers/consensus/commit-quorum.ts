@@ -1,4 +1,5 @@
-import type { Txn, Zxid } from '@quorate/protocol'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type Electorate,
   electorateOf,

@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type Electorate, electorateOf, isQuorum } from '../../history/electorate.ts'
 import type { Observation, TermStarted } from '../../history/observation.ts'
 import { formatZxid, type TxnHistory } from '../../history/txn-history.ts'

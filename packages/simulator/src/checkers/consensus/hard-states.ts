@@ -1,5 +1,5 @@
-import type { HardState } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
+import type { HardState } from '@quorate/consensus/engine/hard-state'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isQuorum } from '../../history/electorate.ts'
 import type { HardStateOnDisk, Observation, TermStarted } from '../../history/observation.ts'
 import { candidateOf, ServerDisks } from '../../history/server-disks.ts'

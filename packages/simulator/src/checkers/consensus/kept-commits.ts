@@ -1,4 +1,4 @@
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Observation } from '../../history/observation.ts'
 import type { Checker } from '../checker.ts'
 

@@ -1,4 +1,4 @@
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { isLinearizable, isWrite, type Operation } from '../../client/operation.ts'
 import type { Observation } from '../../history/observation.ts'
 import { usPerMs } from '../../world.ts'

@@ -1,4 +1,4 @@
-import type { ConsensusName } from '@quorate/consensus'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import type {
   Applied,
   MembershipChanged,

@@ -1,4 +1,6 @@
-import { ErrorCode, OpCode, type SessionId, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { isLinearizable, isWrite, type Operation } from '../../client/operation.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'

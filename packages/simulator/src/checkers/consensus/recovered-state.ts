@@ -1,5 +1,6 @@
-import { counterOf, purePlatform, type Zxid } from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
+import { Tree } from '@quorate/tree/tree'
 import type { Restored } from '../../history/backup-observation.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation } from '../../history/observation.ts'

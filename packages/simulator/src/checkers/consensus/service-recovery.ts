@@ -1,4 +1,4 @@
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Observation, ServiceDue } from '../../history/observation.ts'
 import { unitOf } from '../../partitions/model/units.ts'
 import { usPerMs } from '../../world.ts'

@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation, StoreChanged } from '../../history/observation.ts'
 import { formatZxid, type TxnHistory } from '../../history/txn-history.ts'
 import type { Checker } from '../checker.ts'

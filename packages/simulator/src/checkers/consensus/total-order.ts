@@ -1,5 +1,7 @@
-import type { ConsensusName } from '@quorate/consensus'
-import { OpCode, type Txn, type Zxid } from '@quorate/protocol'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type {
   Applied,
   HistoryCut,

@@ -1,4 +1,4 @@
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Connected, Observation } from '../../history/observation.ts'
 import { formatZxid } from '../../history/txn-history.ts'
 import type { Checker } from '../checker.ts'

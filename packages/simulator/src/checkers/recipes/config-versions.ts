@@ -1,4 +1,5 @@
-import { OpCode, type TxnBody } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { parseSetting, type Setting } from '../../client/jobs/config-job.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ConfigSeen, ConfigWritten, Observation, Rested } from '../../history/observation.ts'

@@ -1,4 +1,7 @@
-import { OpCode, type TxnBody, utf8Decode, type Zxid } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'

@@ -1,4 +1,6 @@
-import { OpCode, type SessionId, type Txn, type Zxid } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { NodeHeld, NodeLeft, Observation, Rested } from '../../history/observation.ts'
 import { charsOf } from '../../history/tree-view.ts'

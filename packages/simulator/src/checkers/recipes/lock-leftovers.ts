@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation } from '../../history/observation.ts'
 import { formatZxid } from '../../history/txn-history.ts'

@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import { firstState } from '../../history/node-states.ts'
 import type { Looked, Observation, Rested } from '../../history/observation.ts'

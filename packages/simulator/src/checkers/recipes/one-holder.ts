@@ -1,4 +1,4 @@
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ModelChange } from '../../history/model-tree.ts'
 import type { Holding, Observation } from '../../history/observation.ts'

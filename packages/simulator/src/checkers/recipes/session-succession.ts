@@ -1,4 +1,4 @@
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { NodesKept } from '../../history/healing-observation.ts'
 import type { ModelChange } from '../../history/model-tree.ts'

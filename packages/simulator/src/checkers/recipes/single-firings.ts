@@ -1,4 +1,6 @@
-import { OpCode, type TxnBody, utf8Decode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { Fired } from '../../history/member-observation.ts'
 import type { Observation } from '../../history/observation.ts'
 import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'

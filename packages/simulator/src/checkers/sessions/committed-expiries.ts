@@ -1,4 +1,6 @@
-import { OpCode, type SessionId, type Txn } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
 import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
 import { committingTypes } from '../checker.ts'

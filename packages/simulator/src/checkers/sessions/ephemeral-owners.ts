@@ -1,4 +1,6 @@
-import { OpCode, type SessionId, type Txn, type Zxid } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { isSessionOwner, type TreeView } from '../../history/tree-view.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'

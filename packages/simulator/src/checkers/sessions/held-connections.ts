@@ -1,4 +1,5 @@
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { electorateOf, isQuorum } from '../../history/electorate.ts'
 import type {
   Attached,

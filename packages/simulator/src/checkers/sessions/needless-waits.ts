@@ -1,5 +1,6 @@
-import { OpCode, type SessionId, type Zxid } from '@quorate/protocol'
-import { limitsPath } from '@quorate/replica/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
+import { limitsPath } from '@quorate/replica/admission/limits'
 import { isLinearizable, type Operation } from '../../client/operation.ts'
 import type { Invoked, LinksIdle, Observation, Proposed } from '../../history/observation.ts'
 import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'

@@ -1,4 +1,4 @@
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Connected, Observation } from '../../history/observation.ts'
 import type { TxnHistory } from '../../history/txn-history.ts'
 import { usPerMs } from '../../world.ts'

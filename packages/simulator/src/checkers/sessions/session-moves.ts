@@ -1,4 +1,6 @@
-import { ErrorCode, OpCode, type SessionId, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { isWrite } from '../../client/operation.ts'
 import type {
   Connected,

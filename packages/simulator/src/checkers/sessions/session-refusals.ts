@@ -1,4 +1,5 @@
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
 import type { Checker } from '../checker.ts'
 

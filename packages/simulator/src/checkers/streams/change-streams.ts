@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import { isSystemPath } from '../../history/model-tree.ts'
 import type { HistoryRead, Observation, StreamEvent } from '../../history/observation.ts'

@@ -5,8 +5,9 @@
  * 2. A reader is shown a change in full only if it could read the node then, can under that node's latest ACL, and can read the node
  *    that has the path now. Servers lag, so both answers can be right.
  */
-import { OpCode, type Zxid } from '@quorate/protocol'
-import { type ForgottenPath, forgottenPath } from '@quorate/replica/internal'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { forgottenPath, type ForgottenPath } from '@quorate/replica/access/forgotten-paths'
 import { textOf } from '../../client/operation-codec.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ModelChange, ModelNode } from '../../history/model-tree.ts'

@@ -5,7 +5,7 @@
  * 1. Passing a change that the reader was not given is a gap, unless its ACL hides it or its node has not been listed yet.
  * 2. A new stream, and the end of a listing across units, lie anywhere in a range of the history. The next item narrows that range.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { StreamItem, StreamTarget } from '../../history/stream-observation.ts'
 import { formatZxid } from '../../history/txn-history.ts'
 import { parentOf } from '../../history/txn-steps.ts'

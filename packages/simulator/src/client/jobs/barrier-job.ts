@@ -1,5 +1,5 @@
 /** Sets, removes and waits on a barrier. Also meets other clients at double barriers, each of which is used for a few seconds only. */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { Barrier, DoubleBarrier } from '@quorate/recipes'
 import {
   type JobParts,

@@ -1,6 +1,7 @@
 /** What a partitioned test bed is built from. */
-import type { ConsensusName } from '@quorate/consensus'
-import { partitionDefaults, type PartitionSettings, UnitPatterns } from '@quorate/partition'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import { partitionDefaults, type PartitionSettings } from '@quorate/partition/model/settings'
+import { UnitPatterns } from '@quorate/partition/model/unit-patterns'
 import type { Checker } from '../../checkers/checker.ts'
 import type { DiskConditions } from '../../disk/simulated-disk.ts'
 import type { LineSink } from '../../event-log.ts'

@@ -8,8 +8,9 @@
  *       await bed.move('/units/a', 2)
  *     })
  */
-import type { GroupId, StepObserver } from '@quorate/partition'
-import type { SessionId } from '@quorate/protocol'
+import type { StepObserver } from '@quorate/partition/control/steps'
+import type { GroupId } from '@quorate/partition/model/records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ClientSettings } from '../../client/client-process.ts'
 import { Runner } from '../../runner.ts'
 import type { SimulationResult } from '../../simulation-result.ts'

@@ -2,8 +2,8 @@
  * Watches the connections between servers, where a preamble names the group. It counts messages, knows which connection carries each
  * replica's transactions, and passes the bytes after the handshake to the group's own tap.
  */
-import { decodePreamble, type GroupId } from '@quorate/partition'
-import { PreambleAnswer } from '@quorate/partition/internal'
+import { Answer as PreambleAnswer, decodePreamble } from '@quorate/partition/hosting/links/preamble'
+import type { GroupId } from '@quorate/partition/model/records'
 import type { Endpoint, WireTap } from '../../network/endpoint.ts'
 import type { PeerMessageTap } from '../../network/peer-message-tap.ts'
 

@@ -1,5 +1,7 @@
 /** A client whose requests a script chooses and awaits. */
-import { CreateMode, ErrorCode, type SessionId } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { type Answer, describe, type Operation } from '../../client/operation.ts'
 import type { ClientSettings } from '../../client/client-process.ts'
 import { SimulatedClient } from '../../client/simulated-client.ts'

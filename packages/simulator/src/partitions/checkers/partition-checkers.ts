@@ -5,9 +5,9 @@
  * 2. The groups' commits are merged into one history, against which the rules of partitioning are checked.
  * 3. The standard checkers of clients and recipes read that history as if one ensemble had committed it: see {@link SingleLogView}.
  */
-import type { ConsensusName } from '@quorate/consensus'
-import type { GroupId } from '@quorate/partition'
-import type { Txn } from '@quorate/protocol'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { GroupId } from '@quorate/partition/model/records'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { Checker } from '../../checkers/checker.ts'
 import { CheckerSet } from '../../checkers/checker-set.ts'
 import { ClientPromises } from '../../checkers/client-promises.ts'

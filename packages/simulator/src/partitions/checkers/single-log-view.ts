@@ -6,7 +6,10 @@
  *    reached.
  * 2. A cache has no such index, because events carry no zxid. Its contents are not checked.
  */
-import { ErrorCode, OpCode, type SessionId, type Txn, type Zxid } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { PastAccess } from '../../checkers/access/past-access.ts'
 import type { Checker } from '../../checkers/checker.ts'
 import { CheckerSet } from '../../checkers/checker-set.ts'

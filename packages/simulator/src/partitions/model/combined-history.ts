@@ -8,8 +8,10 @@ import {
   type GroupRecord,
   isServed,
   type UnitRecord,
-} from '@quorate/partition'
-import { formatSessionId, OpCode, type SessionId, type Txn, type TxnBody } from '@quorate/protocol'
+} from '@quorate/partition/model/records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import { formatZxid } from '../../history/txn-history.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'
 import { CombinedTree, type Moment } from './combined-tree.ts'

@@ -5,7 +5,10 @@
  * 1. An index is the number of transactions that all groups together have committed.
  * 2. Nodes are values, and every earlier state stays available.
  */
-import { EventType, OpCode, type SessionId, type TxnBody, type TxnHeader } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { EventType } from '@quorate/protocol/client/watch-event'
+import type { TxnBody, TxnHeader } from '@quorate/protocol/txn/txn-records'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import {
   containerOwner,
   type ModelNode,

@@ -1,6 +1,7 @@
 /** Names what a commit achieves, for the event log and the summary of runs. */
-import type { UnitRecord } from '@quorate/partition'
-import { formatSessionId, OpCode } from '@quorate/protocol'
+import type { UnitRecord } from '@quorate/partition/model/records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import type { CombinedHistory, Commit } from './combined-history.ts'
 
 /** Call this before the history applies the commit. */

@@ -1,6 +1,7 @@
 /** What a partition transaction changes in a group's replicated metadata about subtrees, sessions and other groups. */
-import type { CopyRecord, GroupId, GroupRecord, UnitRecord } from '@quorate/partition'
-import type { PartitionTxn, SessionId } from '@quorate/protocol'
+import type { CopyRecord, GroupId, GroupRecord, UnitRecord } from '@quorate/partition/model/records'
+import type { PartitionTxn } from '@quorate/protocol/txn/partition-txn'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 
 /** A session's record in the root group, or the record that allows the session to write in a data group. */
 interface SessionEntry {

@@ -1,15 +1,14 @@
 /** A member of the root group whose process is a `PartitionNode`: it also runs the gateway and replicas of data groups. */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { ensembleTolerance } from '@quorate/consensus/internal'
-import {
-  type GroupId,
-  type LocalReplicas,
-  PartitionNode,
-  type PartitionSettings,
-  type StepObserver,
-} from '@quorate/partition'
-import type { PeerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
-import type { HistoryCut } from '@quorate/replica/internal'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import { ensembleTolerance } from '@quorate/consensus/quorum/health'
+import type { StepObserver } from '@quorate/partition/control/steps'
+import type { LocalReplicas } from '@quorate/partition/hosting/local-replicas'
+import { PartitionNode } from '@quorate/partition/hosting/partition-node'
+import type { GroupId } from '@quorate/partition/model/records'
+import type { PartitionSettings } from '@quorate/partition/model/settings'
+import type { PeerDriver } from '@quorate/replica/composition/server-driver'
+import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
+import type { HistoryCut } from '@quorate/replica/access/access-rules'
 import type { DamageKind } from '../../disk/file-damage.ts'
 import type { Endpoint } from '../../network/endpoint.ts'
 import { lend } from '../../network/lend.ts'

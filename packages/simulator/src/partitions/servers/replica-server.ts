@@ -1,18 +1,12 @@
 /** An ensemble member that is one group's replica in a partitioned process. Each start gives it a thread of its own. */
-import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
-import {
-  type GroupId,
-  GroupReplica,
-  type LocalReplica,
-  type ReplicaStart,
-  type UnitPatterns,
-} from '@quorate/partition'
-import type {
-  EnsembleMemberOptions,
-  PeerDriver,
-  ServerReplica,
-  ServerReplicaParts,
-} from '@quorate/replica'
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
+import { GroupReplica } from '@quorate/partition/hosting/group-replica'
+import type { LocalReplica, ReplicaStart } from '@quorate/partition/hosting/local-replicas'
+import type { GroupId } from '@quorate/partition/model/records'
+import type { UnitPatterns } from '@quorate/partition/model/unit-patterns'
+import type { EnsembleMemberOptions } from '@quorate/replica/compat/ensemble-member'
+import type { PeerDriver } from '@quorate/replica/composition/server-driver'
+import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import { asMember, replicaPartsOf } from '../../server/ensemble-member-factory.ts'
 import { type EnsembleOperator, EnsembleServer } from '../../server/ensemble-server.ts'
 import type { MachineParts } from '../../server/machine.ts'

@@ -1,5 +1,5 @@
 /** The subtrees that clients work in. Each has the same nodes, and all but one can move between groups. */
-import { CreateMode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import type { WriteOperation } from '../../client/operation.ts'
 
 export const lastingUnits: readonly string[] = [

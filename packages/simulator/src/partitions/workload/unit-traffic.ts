@@ -1,5 +1,8 @@
 /** The requests of one client of a partitioned ensemble. In each burst of load it takes a role, and repeats that role's requests. */
-import { CreateMode, ErrorCode, OpCode, WatcherType } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { WatcherType } from '@quorate/protocol/client/watch-event'
 import type { Operation, WriteOperation } from '../../client/operation.ts'
 import { parentOf } from '../../history/txn-steps.ts'
 import type { Prng } from '../../prng.ts'

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, PacketType, type SessionId } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { ApacheLearners } from '../../../src/checkers/consensus/apache-learners.ts'
 
 function sent(name: keyof typeof PacketType, zxid = 0, op = 0, cxid = 1, session = 7n) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { EpochsOnDisk } from '../../../src/checkers/consensus/epochs-on-disk.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import { judged, proposed, recovered, setBody, txnOf } from '../wrong-history.ts'

@@ -1,6 +1,9 @@
 /** Short histories of Raft and Paxos servers, for the tests of their checkers. Servers are given by ID. */
-import type { HardState } from '@quorate/consensus'
-import { OpCode, type SessionId, type Txn, utf8Encode, type Zxid } from '@quorate/protocol'
+import type { HardState } from '@quorate/consensus/engine/hard-state'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { Txn } from '@quorate/protocol/txn/txn-records'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { type Checker, isRead } from '../../../src/checkers/checker.ts'
 import { TotalOrder } from '../../../src/checkers/consensus/total-order.ts'
 import type { Loaded, Observation } from '../../../src/history/observation.ts'

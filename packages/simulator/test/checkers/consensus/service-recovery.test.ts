@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { ServiceRecovery } from '../../../src/checkers/consensus/service-recovery.ts'
 import type { Observation, ServiceDue } from '../../../src/history/observation.ts'
 

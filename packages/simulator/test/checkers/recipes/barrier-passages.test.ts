@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { BarrierPassages } from '../../../src/checkers/recipes/barrier-passages.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import { applied, createBody, judged, type Subject, txnOf } from '../wrong-history.ts'

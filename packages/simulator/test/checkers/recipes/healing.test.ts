@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { Healing } from '../../../src/checkers/recipes/healing.ts'
 import type { JobChanged } from '../../../src/history/healing-observation.ts'
 import type { Observation } from '../../../src/history/observation.ts'

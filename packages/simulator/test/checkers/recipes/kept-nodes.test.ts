@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, type TxnBody, utf8Encode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { KeptNodes } from '../../../src/checkers/recipes/kept-nodes.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import {

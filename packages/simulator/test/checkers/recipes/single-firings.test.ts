@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, utf8Encode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { SingleFirings } from '../../../src/checkers/recipes/single-firings.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import { applied, createBody, judged, type Subject, txnOf } from '../wrong-history.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { HeldConnections } from '../../../src/checkers/sessions/held-connections.ts'
 import { NeedlessReloads } from '../../../src/checkers/sessions/needless-reloads.ts'
 import type { TreeView } from '../../../src/history/tree-view.ts'

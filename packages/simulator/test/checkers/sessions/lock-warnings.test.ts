@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { LockWarnings } from '../../../src/checkers/sessions/lock-warnings.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import {

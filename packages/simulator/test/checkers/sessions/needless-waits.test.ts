@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { NeedlessWaits } from '../../../src/checkers/sessions/needless-waits.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import {

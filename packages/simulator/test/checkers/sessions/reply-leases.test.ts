@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { ReplyLeases } from '../../../src/checkers/sessions/reply-leases.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { SessionRefusals } from '../../../src/checkers/sessions/session-refusals.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import { connected, proposed, session, txnOf, verdict } from '../wrong-history.ts'

@@ -1,8 +1,8 @@
 /** Point-in-time restores from the logs of a simulated partitioned ensemble. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { listLogs } from '@quorate/log'
-import { CreateMode } from '@quorate/protocol'
+import { listLogs } from '@quorate/log/disk/data-directories'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { Preparer } from '../../../../tree/src/prepare/preparer.ts'
 import type { Commit } from '../../../src/partitions/model/combined-history.ts'
 import { create } from '../../../src/partitions/workload/areas.ts'

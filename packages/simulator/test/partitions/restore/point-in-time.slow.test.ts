@@ -1,9 +1,9 @@
 /** Point-in-time restores of simulated ensembles with elections, clocks that differ, and groups that only some servers host. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
-import { listLogs } from '@quorate/log'
-import { epochOf } from '@quorate/protocol'
+import { consensusNames } from '@quorate/consensus/engine/engine'
+import { listLogs } from '@quorate/log/disk/data-directories'
+import { epochOf } from '@quorate/protocol/txn/zxid'
 import { create } from '../../../src/partitions/workload/areas.ts'
 import { a, b, moveAround, record, underLoad } from './scripts.ts'
 

@@ -1,17 +1,14 @@
 /** The backups, logs and commits of a simulated partitioned ensemble, and restores from them that are compared with its model. */
 import assert from 'node:assert/strict'
-import {
-  BackupState,
-  MemoryDisk,
-  rethrow,
-  runSettling,
-  ScratchTree,
-  SnapshotWriter,
-} from '@quorate/log'
-import { openConsistentImage } from '@quorate/partition'
-import { type PartitionedReplay, PointInTime } from '@quorate/partition/internal'
-import { purePlatform as platform } from '@quorate/protocol'
-import { MemoryStoreDirectory } from '@quorate/tree'
+import { BackupState } from '@quorate/log/backup/backup-state'
+import { runSettling, ScratchTree } from '@quorate/log/backup/scratch-tree'
+import { MemoryDisk } from '@quorate/log/disk/memory-disk'
+import { rethrow } from '@quorate/log/disk/steps'
+import { SnapshotWriter } from '@quorate/log/snapshot/snapshot-writer'
+import { openConsistentImage } from '@quorate/partition/backup/consistent-cut'
+import { type PartitionedReplay, PointInTime } from '@quorate/partition/restore/point-in-time'
+import { purePlatform as platform } from '@quorate/protocol/platform/platform'
+import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
 import { type NodeView, viewTree } from '../../../src/history/tree-view.ts'
 import type { PartitionBed } from '../../../src/partitions/bed/partition-bed.ts'
 import type { Commit } from '../../../src/partitions/model/combined-history.ts'

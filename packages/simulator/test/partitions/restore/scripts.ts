@@ -1,5 +1,5 @@
 /** What the recorded ensembles do between their backups and their end. */
-import { CreateMode } from '@quorate/protocol'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import type { BedOptions } from '../../../src/partitions/bed/bed-options.ts'
 import type { ScriptedClient } from '../../../src/partitions/bed/scripted-client.ts'
 import { create } from '../../../src/partitions/workload/areas.ts'

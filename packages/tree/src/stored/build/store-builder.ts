@@ -5,20 +5,18 @@
  * 2. The store holds a complete, durable tree only when that last drain has succeeded.
  * 3. A tree opened on the store equals the tree that `Tree.loader()` builds from the same snapshot.
  */
+import { type Acl, readAcl } from '@quorate/protocol/client/acl'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import { assertInvariant, InvariantError } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import {
-  type Acl,
-  assertInvariant,
-  bytesEqual,
-  InvariantError,
-  type Platform,
-  readAcl,
   type SessionId,
   sessionIdHigh,
   sessionIdLow,
   sessionIdOf,
-  utf8Decode,
   type Zxid,
-} from '@quorate/protocol'
+} from '@quorate/protocol/txn/zxid'
 import { AclTable } from '../../acl/acl-table.ts'
 import { type KeptOutcome, OutcomeTable } from '../../outcomes/outcome-table.ts'
 import type { OutcomeBounds } from '../../outcomes/outcome-walk.ts'

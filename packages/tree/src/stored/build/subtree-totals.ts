@@ -3,7 +3,9 @@
  * order that puts parents first, so the totals are computed afterwards, one depth at a time from the deepest. Each page of nodes is
  * added to their parents, and siblings are adjacent, so memory does not depend on the size or shape of the tree.
  */
-import { bytesEqual, lastSlash, utf8Decode } from '@quorate/protocol'
+import { lastSlash } from '@quorate/protocol/client/path'
+import { bytesEqual } from '@quorate/protocol/jute/bytes'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { TreeError } from '../../tree-error.ts'
 import { depthRange, nodeKey } from '../format/keys.ts'
 import {

@@ -1,5 +1,7 @@
 /** Lists the children of a stored node: those in the store, without the deleted ones, and those that are not yet stored. */
-import { assertInvariant, type JuteWriter, readInt32 } from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import {
   type ChildLists,
   childPath,

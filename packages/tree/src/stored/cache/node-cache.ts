@@ -7,7 +7,8 @@
  * 4. Loaded nodes are linked before their siblings and created nodes after them, so the children that the store lacks come last.
  * 5. Long data is read only when it is used or prefetched. Until then it is unchanged, so the store has it.
  */
-import { lastSlash, type Platform, slash } from '@quorate/protocol'
+import { lastSlash, slash } from '@quorate/protocol/client/path'
+import type { Platform } from '@quorate/protocol/platform/platform'
 import { NodeDigester } from '../../store/node-digest.ts'
 import { absent, IntField, NodeStore, rootNode } from '../../store/node-store.ts'
 import { extendHash, finishHash, hashStart, pathHash } from '../../store/path-hash.ts'

@@ -4,7 +4,7 @@
  * A value that arrives may be older than the tree. If its path changed meanwhile, then either the path has a record, which wins, or that
  * record was stored and evicted. The second case is recognised by `evictedGeneration`, and the value is read again.
  */
-import { lastSlash } from '@quorate/protocol'
+import { lastSlash } from '@quorate/protocol/client/path'
 import { absent, IntField } from '../../store/node-store.ts'
 import { dataKey, nodeKey } from '../format/keys.ts'
 import { decodeNode } from '../format/node-record.ts'

@@ -2,7 +2,12 @@
  * The ephemeral, container and TTL nodes of a stored tree. The store's index is valid for every path whose entry has not changed since
  * the last complete write. The nodes that were indexed since then are cached, and are listed here.
  */
-import { type SessionId, sessionIdHigh, sessionIdLow, sessionIdOf } from '@quorate/protocol'
+import {
+  type SessionId,
+  sessionIdHigh,
+  sessionIdLow,
+  sessionIdOf,
+} from '@quorate/protocol/txn/zxid'
 import { absent, IntField, LongField } from '../../store/node-store.ts'
 import type { CleanableKind, OwnerIndex, PathPage } from '../../store/owner-index.ts'
 import {

@@ -4,7 +4,9 @@
  * Nothing here happens by itself. The owner of the tree calls {@link TreeStorage.endTurn} and {@link TreeStorage.freeze}, because only it
  * knows when no handle is in use and which transactions are committed.
  */
-import { assertInvariant, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { OutcomeTable } from '../../outcomes/outcome-table.ts'
 import { absent, rootNode } from '../../store/node-store.ts'
 import { TreeState } from '../../store/tree-state.ts'

@@ -3,7 +3,10 @@
  *
  *     "A" · long id    →    long nodeCount · boolean isLost · the list, as a snapshot encodes it
  */
-import { type Acl, aclList, JuteReader, JuteWriter, readInt32, readLong } from '@quorate/protocol'
+import { type Acl, aclList } from '@quorate/protocol/client/acl'
+import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { AclTable } from '../../acl/acl-table.ts'
 import { scanAll } from '../ports/key-order.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'

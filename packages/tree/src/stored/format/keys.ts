@@ -6,7 +6,7 @@
  * so the children of a node are one range, and a scan of all nodes yields each parent before its children. The root has depth 0 and
  * the path "/". A long parent path is replaced by "#" and its SHA-256; a long name keeps its beginning, followed by its SHA-256.
  */
-import { concatBytes, writeInt32 } from '@quorate/protocol'
+import { concatBytes, writeInt32 } from '@quorate/protocol/jute/bytes'
 import { keyAfter, prefixRange } from '../ports/key-order.ts'
 import type { KeyRange } from '../ports/key-value-store.ts'
 

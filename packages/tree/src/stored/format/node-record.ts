@@ -6,7 +6,8 @@
  *     int aclId childCount descendantCount · long subtreeBytes · int contentCrc dataLength · byte flags
  *     the data, if it is short · the path, if the key is abbreviated
  */
-import { readInt32, readLong, utf8Decode, writeInt32, writeLong } from '@quorate/protocol'
+import { readInt32, readLong, writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { DigestedStat } from '../../store/node-digest.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'
 import { dataKey, isAbbreviated, nodeKey, pathInKey } from './keys.ts'

@@ -3,13 +3,9 @@
  *
  *     "O" · long session    →    the session's entries, as an `OutcomeImage` encodes them
  */
-import {
-  JuteWriter,
-  readInt32,
-  type SessionId,
-  sessionIdHigh,
-  sessionIdLow,
-} from '@quorate/protocol'
+import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol/txn/zxid'
 import { decodeOutcome, type KeptOutcome, type OutcomeTable } from '../../outcomes/outcome-table.ts'
 import { outcomeHeadBytes } from '../../outcomes/outcome-rings.ts'
 import { scanAll } from '../ports/key-order.ts'

@@ -5,7 +5,7 @@
  *
  * The kind of an entry is decided when it is read, so the index stays valid when `extendedTypesEnabled` changes.
  */
-import { concatBytes, readInt32 } from '@quorate/protocol'
+import { concatBytes, readInt32 } from '@quorate/protocol/jute/bytes'
 import { containerOwnerHigh, type OwnerKind, ownerKind } from '../../store/node-owner.ts'
 import { prefixRange } from '../ports/key-order.ts'
 import type { KeyRange, KeyValue, WriteBatch } from '../ports/key-value-store.ts'

@@ -6,14 +6,13 @@
  *
  * A session that is not open has a record for as long as it owns ephemerals.
  */
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import {
-  readInt32,
   type SessionId,
   sessionIdHigh,
   sessionIdLow,
   sessionIdOf,
-  writeInt32,
-} from '@quorate/protocol'
+} from '@quorate/protocol/txn/zxid'
 import type { SessionEnds } from '../../sessions/session-ends.ts'
 import { scanAll } from '../ports/key-order.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'

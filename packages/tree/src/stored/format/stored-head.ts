@@ -3,7 +3,7 @@
  *
  * {@link StoredHead.write} saves only what has changed since its last call, so every batch must reach the store, in order.
  */
-import { type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol'
+import { type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { type AclTable, openAclId } from '../../acl/acl-table.ts'
 import type { OutcomeTable } from '../../outcomes/outcome-table.ts'
 import type { SessionEnds } from '../../sessions/session-ends.ts'

@@ -5,7 +5,8 @@
  *     long nodeCount contentBytes containerCount ttlCount · boolean extendedTypesEnabled
  *     long floor clockMs stampMs · boolean isExact                       (the outcome table)
  */
-import { readInt32, readLong, writeInt32, writeLong, type Zxid } from '@quorate/protocol'
+import { readInt32, readLong, writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { OutcomeHead } from '../../outcomes/outcome-walk.ts'
 import type { DigestHalves } from '../../snapshot/snapshot-image.ts'
 import { storeCorruption, TreeError } from '../../tree-error.ts'

@@ -7,7 +7,7 @@
  * 3. The caller may keep the arrays that a read returns, but must not modify them.
  * 4. A callback is called exactly once, possibly before the method returns.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { WriteBatch } from './write-batch.ts'
 
 export { WriteBatch } from './write-batch.ts'

@@ -1,5 +1,7 @@
 /** The entries of a store in memory as one file: {buffer key · buffer value} × any number. */
-import { concatBytes, JuteReader, JuteWriter } from '@quorate/protocol'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
   type ExportedFiles,
   type FilePiece,

@@ -1,5 +1,6 @@
 /** A {@link StoreDirectory} in memory, with delays, failures and crashes for tests and the simulator. */
-import { assertInvariant, InvariantError, type Zxid } from '@quorate/protocol'
+import { assertInvariant, InvariantError } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { KeyValueStore, KeyValueView, StoreDone } from './key-value-store.ts'
 import { importEntries } from './memory-files.ts'
 import {

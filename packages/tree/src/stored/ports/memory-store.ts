@@ -1,5 +1,6 @@
 /** A {@link KeyValueStore} in memory, for tests and the simulator. `MemoryStoreDirectory` creates it. */
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type ExportedFiles,
   keyLengthMax,

@@ -1,5 +1,5 @@
 /** An immutable sorted map. A changed copy shares the pages that did not change, so views and checkpoints cost nothing. */
-import { firstIndex } from '@quorate/protocol/internal'
+import { firstIndex } from '@quorate/protocol/platform/binary-search'
 import { compareKeys } from './key-order.ts'
 import type { KeyRange, KeyValue, KeyValueReader, WriteBatch } from './key-value-store.ts'
 

@@ -4,7 +4,7 @@
  * 1. After a crash at any moment, {@link StoreDirectory.open} finds either the previous current store or the complete new one.
  * 2. A store that was created but never made current is removed when it is closed, or after a crash.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { FilePiece, KeyValueStore, KeyValueView, StoreDone } from './key-value-store.ts'
 
 /** A new store that is being assembled from exported files, beside the current one. A crash removes it. */

@@ -5,7 +5,7 @@
  *
  *     int keyLength · int valueLength (−1 for a deletion) · key · value
  */
-import { readInt32, writeInt32 } from '@quorate/protocol'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
 
 const headLength = 8
 const chunkBytesMax = 262_144

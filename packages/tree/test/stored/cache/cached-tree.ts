@@ -1,7 +1,11 @@
 /** A stored tree on the in-memory store, whose asynchronous steps the test runs by hand. */
 import assert from 'node:assert/strict'
-import { JuteReader, JuteWriter, utf8Decode, utf8Encode } from '@quorate/protocol'
-import { absent, Tree, type TreeStorage } from '@quorate/tree'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import { absent } from '../../../src/store/node-store.ts'
+import type { TreeStorage } from '../../../src/stored/cache/tree-storage.ts'
+import { Tree } from '../../../src/tree.ts'
 import type { KeyValueStore } from '../../../src/stored/ports/key-value-store.ts'
 import { MemoryStoreDirectory } from '../../../src/stored/ports/memory-store-directory.ts'
 import type { StoreOperation } from '../../../src/stored/ports/memory-store.ts'

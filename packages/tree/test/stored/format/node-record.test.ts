@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { utf8Encode } from '@quorate/protocol'
-import { MemoryStoreDirectory, WriteBatch } from '@quorate/tree'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { MemoryStoreDirectory } from '../../../src/stored/ports/memory-store-directory.ts'
+import { WriteBatch } from '../../../src/stored/ports/write-batch.ts'
 import * as fc from 'fast-check'
 import { nodeKey } from '../../../src/stored/format/keys.ts'
 import {

@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
-  JuteWriter,
-  purePlatform,
   type SessionId,
   sessionIdHigh,
   sessionIdLow,
   sessionIdOf,
-  utf8Encode,
-} from '@quorate/protocol'
-import { type KeyValueStore, MemoryStoreDirectory, StoreBuilder, WriteBatch } from '@quorate/tree'
+} from '@quorate/protocol/txn/zxid'
+import { StoreBuilder } from '../../../src/stored/build/store-builder.ts'
+import type { KeyValueStore } from '../../../src/stored/ports/key-value-store.ts'
+import { MemoryStoreDirectory } from '../../../src/stored/ports/memory-store-directory.ts'
+import { WriteBatch } from '../../../src/stored/ports/write-batch.ts'
 import * as fc from 'fast-check'
 import { AclTable } from '../../../src/acl/acl-table.ts'
 import { OutcomeTable } from '../../../src/outcomes/outcome-table.ts'

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type KeyRange,
-  type KeyValueReader,
-  type KeyValueStore,
-  MemoryStoreDirectory,
-  prefixRange,
-  scanAll,
-  WriteBatch,
-} from '@quorate/tree'
+import { prefixRange, scanAll } from '../../../src/stored/ports/key-order.ts'
+import type {
+  KeyRange,
+  KeyValueReader,
+  KeyValueStore,
+} from '../../../src/stored/ports/key-value-store.ts'
+import { MemoryStoreDirectory } from '../../../src/stored/ports/memory-store-directory.ts'
+import { WriteBatch } from '../../../src/stored/ports/write-batch.ts'
 import * as fc from 'fast-check'
 
 const everything: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) }

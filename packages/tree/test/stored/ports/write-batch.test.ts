@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { WriteBatch } from '@quorate/tree'
+import { WriteBatch } from '../../../src/stored/ports/write-batch.ts'
 import * as fc from 'fast-check'
 
 test('a batch returns its changes in order, whatever chunks they fall into', () => {

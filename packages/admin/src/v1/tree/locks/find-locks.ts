@@ -1,6 +1,7 @@
 /** Finds locks, semaphores and elections by the names of their nodes, and describes their clients. */
 import { childPath } from '@quorate/client'
-import { inQueueOrder, lockKinds } from '@quorate/recipes/internal'
+import { lockKinds } from '@quorate/recipes/lock/lock-names'
+import { inQueueOrder } from '@quorate/recipes/lock/lock-queue'
 import type { Lock, LockContender, LockList, LocksQuery } from '../../contract/locks.ts'
 import type { UserClient } from '../../users/user-client.ts'
 import { ifReadable, readState, valueJson } from '../node-json.ts'

@@ -6,7 +6,8 @@
  *    locks, ignore each other's nodes, while Quorate's wait for all of them.
  * 3. Any other node is undecided.
  */
-import { latchKind, type Sequenced } from '@quorate/recipes/internal'
+import type { Sequenced } from '@quorate/recipes/foundation/sequence'
+import { latchKind } from '@quorate/recipes/lock/lock-names'
 import type { Lock, LockContender } from '../../contract/locks.ts'
 
 export interface Contender extends Pick<LockContender, 'name' | 'mode' | 'layout'> {

@@ -6,7 +6,9 @@
  */
 import { posix } from 'node:path'
 import { childPath } from '@quorate/client'
-import { inQueueOrder, lockKinds, type Sequenced } from '@quorate/recipes/internal'
+import type { Sequenced } from '@quorate/recipes/foundation/sequence'
+import { lockKinds } from '@quorate/recipes/lock/lock-names'
+import { inQueueOrder } from '@quorate/recipes/lock/lock-queue'
 import type { UserClient } from '../../users/user-client.ts'
 import { ifReadable, readState } from '../node-json.ts'
 import {

@@ -1,4 +1,4 @@
-import type { NodeAcl } from '@quorate/admin/contract'
+import type { NodeAcl } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { isReadOnly } from '../../../api/identity.ts'
 import { Button } from '../../../components/button.tsx'

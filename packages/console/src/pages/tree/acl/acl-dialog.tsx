@@ -1,5 +1,5 @@
 /** Edits an ACL. A save carries the ACL version that the dialog started from. */
-import type { AclEntry, NodeAcl, Permission, SetAclBody } from '@quorate/admin/contract'
+import type { AclEntry, NodeAcl, Permission, SetAclBody } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { identity } from '../../../api/identity.ts'
 import { request } from '../../../api/request.ts'

@@ -1,4 +1,4 @@
-import type { AclEntry, Permission } from '@quorate/admin/contract'
+import type { AclEntry, Permission } from '@quorate/admin/v1/contract/nodes'
 import { Button } from '../../../components/button.tsx'
 import { Field } from '../../../components/field.tsx'
 import { entryProblem, permissions } from './acl-rules.ts'

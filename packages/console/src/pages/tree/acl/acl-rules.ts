@@ -1,5 +1,6 @@
 /** Checks an ACL before it is saved, and predicts what it leaves to the user. */
-import type { AclEntry, Permission, WhoAmI } from '@quorate/admin/contract'
+import type { WhoAmI } from '@quorate/admin/v1/contract/identity'
+import type { AclEntry, Permission } from '@quorate/admin/v1/contract/nodes'
 
 type Identity = WhoAmI['identities'][number]
 

@@ -1,4 +1,4 @@
-import type { AclEntry } from '@quorate/admin/contract'
+import type { AclEntry } from '@quorate/admin/v1/contract/nodes'
 import { Badge } from '../../../components/badge.tsx'
 import { type Column, Table } from '../../../components/table.tsx'
 import { UserText } from '../../../components/user-text.tsx'

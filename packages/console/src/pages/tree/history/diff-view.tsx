@@ -1,4 +1,4 @@
-import type { NodeValue } from '@quorate/admin/contract'
+import type { NodeValue } from '@quorate/admin/v1/contract/nodes'
 import { useMemo } from 'preact/hooks'
 import { UserText } from '../../../components/user-text.tsx'
 import { bytesOf } from '../value/value-text.ts'

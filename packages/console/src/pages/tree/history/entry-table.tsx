@@ -1,5 +1,5 @@
 /** The entries of a history. They are radio buttons, so the arrow keys step through them. */
-import type { HistoryEntry } from '@quorate/admin/contract'
+import type { HistoryEntry } from '@quorate/admin/v1/contract/changes'
 import { useId } from 'preact/hooks'
 import { Badge, type Tone } from '../../../components/badge.tsx'
 import { type Column, Table } from '../../../components/table.tsx'

@@ -1,6 +1,7 @@
 /** A node's retained changes. The node need not exist any more. */
 import './history.css'
-import type { NodeHistory, TreeNode } from '@quorate/admin/contract'
+import type { NodeHistory } from '@quorate/admin/v1/contract/changes'
+import type { TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import type { Resource } from '../../../api/use-resource.ts'
 import { Button } from '../../../components/button.tsx'

@@ -1,12 +1,12 @@
 /** Confirms that an earlier value is written again. The write fails unless the node is still in the state that the dialog shows. */
+import type { HistoryEntry } from '@quorate/admin/v1/contract/changes'
 import type {
   CreateNodeBody,
-  HistoryEntry,
   NodeAcl,
   SetValueBody,
   TreeNode,
   WrittenNode,
-} from '@quorate/admin/contract'
+} from '@quorate/admin/v1/contract/nodes'
 import { useRef, useState } from 'preact/hooks'
 import { request } from '../../../api/request.ts'
 import { type Resource, useResource } from '../../../api/use-resource.ts'

@@ -1,5 +1,6 @@
 /** Reads a node's history by pages. It follows new changes until the user starts to browse, so that the rows do not move. */
-import type { HistoryEntry, NodeHistory, TreeNode } from '@quorate/admin/contract'
+import type { HistoryEntry, NodeHistory } from '@quorate/admin/v1/contract/changes'
+import type { TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { generation } from '../../../api/connection.ts'
 import { request } from '../../../api/request.ts'

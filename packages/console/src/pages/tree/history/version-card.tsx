@@ -1,5 +1,6 @@
 /** The value of the selected entry, compared with another version. */
-import type { HistoryEntry, TreeNode } from '@quorate/admin/contract'
+import type { HistoryEntry } from '@quorate/admin/v1/contract/changes'
+import type { TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useMemo } from 'preact/hooks'
 import { isReadOnly } from '../../../api/identity.ts'
 import type { Resource } from '../../../api/use-resource.ts'

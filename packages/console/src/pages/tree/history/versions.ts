@@ -1,5 +1,6 @@
 /** What the entries of a history say about a node's values. Entries are newest first. */
-import type { HistoryEntry, NodeStat, NodeValue } from '@quorate/admin/contract'
+import type { HistoryEntry } from '@quorate/admin/v1/contract/changes'
+import type { NodeStat, NodeValue } from '@quorate/admin/v1/contract/nodes'
 
 export type Version = HistoryEntry & { readonly value: NodeValue; readonly stat: NodeStat }
 

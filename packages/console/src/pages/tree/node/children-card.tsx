@@ -1,5 +1,5 @@
 /** The children of the selected node, a page at a time. For a registry of services, these are the instances and their sessions. */
-import type { Child, ChildrenPage, TreeNode } from '@quorate/admin/contract'
+import type { Child, ChildrenPage, TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useResource } from '../../../api/use-resource.ts'
 import { Card } from '../../../components/card.tsx'

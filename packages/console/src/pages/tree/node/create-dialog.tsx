@@ -1,4 +1,4 @@
-import type { AclEntry, CreateNodeBody, WrittenNode } from '@quorate/admin/contract'
+import type { AclEntry, CreateNodeBody, WrittenNode } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { authorization } from '../../../api/credentials.ts'
 import { request } from '../../../api/request.ts'

@@ -1,5 +1,5 @@
 /** Confirms a deletion. The server refuses it if the node has changed, or has more descendants than the dialog says. */
-import type { DeletedNodes, TreeNode } from '@quorate/admin/contract'
+import type { DeletedNodes, TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { request } from '../../../api/request.ts'
 import { Button } from '../../../components/button.tsx'

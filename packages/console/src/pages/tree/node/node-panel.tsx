@@ -1,5 +1,5 @@
 /** The selected node: its path, value, Stat and ACL, or its history. */
-import type { NodeAcl, NodeStat, TreeNode } from '@quorate/admin/contract'
+import type { NodeAcl, NodeStat, TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { isReadOnly } from '../../../api/identity.ts'
 import { request } from '../../../api/request.ts'

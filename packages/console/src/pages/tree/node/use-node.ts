@@ -1,4 +1,4 @@
-import type { NodeState, TreeNode } from '@quorate/admin/contract'
+import type { NodeState, TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useEffect, useRef } from 'preact/hooks'
 import { type Resource, useResource } from '../../../api/use-resource.ts'
 import { liveNodes } from '../outline/live-nodes.ts'

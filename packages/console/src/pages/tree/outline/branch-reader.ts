@@ -1,5 +1,5 @@
 /** Reads the children of an open node, a page at a time. */
-import type { ChildrenPage, ChildrenQuery } from '@quorate/admin/contract'
+import type { ChildrenPage, ChildrenQuery } from '@quorate/admin/v1/contract/nodes'
 import { namesTowardsGrants } from '../../../api/grants.ts'
 import { request } from '../../../api/request.ts'
 import { type Branch, pageSize } from './rows.ts'

@@ -1,6 +1,7 @@
 /** Follows the nodes that the page shows, through the server's watch stream. */
 import { signal } from '@preact/signals'
-import type { NodeState, WatchEvent } from '@quorate/admin/contract'
+import type { NodeState } from '@quorate/admin/v1/contract/nodes'
+import type { WatchEvent } from '@quorate/admin/v1/contract/watch'
 import { useEffect } from 'preact/hooks'
 import { generation } from '../../../api/connection.ts'
 import { ownSubtreeOf } from '../../../api/grants.ts'

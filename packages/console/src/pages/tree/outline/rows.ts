@@ -1,5 +1,5 @@
 /** Maps the open nodes to numbered rows. The cost depends on the number of open nodes, not on the number of their children. */
-import type { Child } from '@quorate/admin/contract'
+import type { Child } from '@quorate/admin/v1/contract/nodes'
 import { childPath, nameOf, parentOf } from '../paths.ts'
 
 export const pageSize = 100

@@ -1,5 +1,5 @@
 /** Previews and runs the import of a file, or the copy of a subtree, which is an import of its export. */
-import type { Import } from '@quorate/admin/contract'
+import type { Import } from '@quorate/admin/v1/contract/subtree'
 import { useState } from 'preact/hooks'
 import { Button } from '../../../components/button.tsx'
 import { Dialog } from '../../../components/dialog.tsx'

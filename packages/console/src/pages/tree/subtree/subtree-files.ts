@@ -1,5 +1,5 @@
 /** Transfers the files of `quorate export`. */
-import type { Import, ImportQuery } from '@quorate/admin/contract'
+import type { Import, ImportQuery } from '@quorate/admin/v1/contract/subtree'
 import { ApiError, request, requestStream } from '../../../api/request.ts'
 
 export interface ExportedFile {

@@ -1,4 +1,4 @@
-import type { TreeNode } from '@quorate/admin/contract'
+import type { TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isReadOnly } from '../../../api/identity.ts'
 import { Button } from '../../../components/button.tsx'

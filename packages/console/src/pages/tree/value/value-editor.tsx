@@ -1,5 +1,5 @@
 /** Edits the draft of a value. A save carries the version that the draft is based on. */
-import type { SetValueBody, TreeNode, WrittenNode } from '@quorate/admin/contract'
+import type { SetValueBody, TreeNode, WrittenNode } from '@quorate/admin/v1/contract/nodes'
 import { useMemo, useRef } from 'preact/hooks'
 import { request } from '../../../api/request.ts'
 import { Button } from '../../../components/button.tsx'

@@ -1,5 +1,5 @@
 /** Converts between the bytes of a value and the text in an editor, without changing a byte. */
-import type { NodeValue } from '@quorate/admin/contract'
+import type { NodeValue } from '@quorate/admin/v1/contract/nodes'
 import { jsonProblem } from './json-text.ts'
 
 export type Format = 'text' | 'json' | 'hex'

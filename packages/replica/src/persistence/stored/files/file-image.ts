@@ -1,7 +1,11 @@
 /** Writes the stream of file-stream.ts. It reads one piece ahead, and never waits for the disk. */
-import type { StateImage } from '@quorate/consensus'
-import { assertInvariant, type JuteWriter, type Platform, type Zxid } from '@quorate/protocol'
-import type { ExportedFiles, FilePiece, WriteBatch } from '@quorate/tree'
+import type { StateImage } from '@quorate/consensus/engine/engine-ports'
+import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import type { ExportedFiles, FilePiece } from '@quorate/tree/stored/ports/key-value-store'
+import type { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 import { fileStreamMark, FrameKind, writeFrame } from './file-stream.ts'
 
 export interface FileImageParts {

@@ -5,25 +5,17 @@
  * 2. The new store is handed over only after every block of it has passed its checksum. The stream's own checksums do not show damage
  *    that the files already had on the sender's disk.
  */
-import {
-  asError,
-  type Done,
-  inSteps,
-  loadInSlices,
-  type LoadPacing,
-  LogError,
-  OpenStore,
-  type Step,
-  type StoreLocation,
-} from '@quorate/log'
-import { readAll } from '@quorate/log/internal'
-import { assertInvariant, formatZxid, InvariantError, type Zxid } from '@quorate/protocol'
-import {
-  type FilePiece,
-  type ImportedFiles,
-  type KeyValueStore,
-  readTreeRecord,
-} from '@quorate/tree'
+import type { Done } from '@quorate/log/disk/disk'
+import { inSteps, type Step } from '@quorate/log/disk/steps'
+import { asError, LogError } from '@quorate/log/log-error'
+import { loadInSlices, type LoadPacing } from '@quorate/log/recovery/sliced-load'
+import { OpenStore, type StoreLocation } from '@quorate/log/recovery/stored/open-store'
+import { readAll } from '@quorate/log/recovery/stored/store-check'
+import { assertInvariant, InvariantError } from '@quorate/protocol/platform/invariant'
+import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
+import { readTreeRecord } from '@quorate/tree/stored/format/tree-record'
+import type { FilePiece, KeyValueStore } from '@quorate/tree/stored/ports/key-value-store'
+import type { ImportedFiles } from '@quorate/tree/stored/ports/store-directory'
 import { FileStreamParser, refuse, StoreCopyError } from './file-stream.ts'
 
 export interface FileSpoolParts {

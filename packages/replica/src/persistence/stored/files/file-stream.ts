@@ -16,17 +16,15 @@
  * 1. The parser's result does not depend on how the stream is split into chunks.
  * 2. The parser passes on only frames with a valid checksum, and only the pieces of whole files with distinct, plain names, in order.
  */
-import { LogError } from '@quorate/log'
-import {
-  JuteError,
-  JuteReader,
-  JuteWriter,
-  type Platform,
-  readInt32,
-  writeInt32,
-  type Zxid,
-} from '@quorate/protocol'
-import { type FilePiece, keyLengthMax, WriteBatch } from '@quorate/tree'
+import { LogError } from '@quorate/log/log-error'
+import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
+import { JuteError } from '@quorate/protocol/jute/jute-error'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import type { Platform } from '@quorate/protocol/platform/platform'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { type FilePiece, keyLengthMax } from '@quorate/tree/stored/ports/key-value-store'
+import { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 
 export const fileStreamMark = 0xd1
 

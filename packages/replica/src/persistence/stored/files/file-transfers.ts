@@ -6,10 +6,17 @@
  * 2. After a transfer of files has failed, this server accepts none until it has installed a snapshot. A sender with a damaged file then
  *    has to read that file itself, which makes it find the damage.
  */
-import type { Appointment, StateImage } from '@quorate/consensus'
-import { asError, type OpenStore, storeFailed, type StoreLocation } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import { type ExportedFiles, storedFormatVersion } from '@quorate/tree'
+import type { StateImage } from '@quorate/consensus/engine/engine-ports'
+import type { Appointment } from '@quorate/consensus/engine/peer-link'
+import { asError } from '@quorate/log/log-error'
+import {
+  type OpenStore,
+  storeFailed,
+  type StoreLocation,
+} from '@quorate/log/recovery/stored/open-store'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { storedFormatVersion } from '@quorate/tree/stored/format/tree-record'
+import type { ExportedFiles } from '@quorate/tree/stored/ports/key-value-store'
 import type { DiskHistoryOptions } from '../../disk-history-options.ts'
 import type { StoreFlusher } from '../store-flusher.ts'
 import { FileImage } from './file-image.ts'

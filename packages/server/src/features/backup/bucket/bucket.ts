@@ -7,7 +7,12 @@ import type {
   ListObjectsV2Request,
   S3,
 } from '@aws-sdk/client-s3'
-import { type BucketEntry, collect, type ObjectStore, type UploadOptions } from '@quorate/backup'
+import {
+  type BucketEntry,
+  collect,
+  type ObjectStore,
+  type UploadOptions,
+} from '@quorate/backup/directory/object-store'
 import { BucketError } from './bucket-error.ts'
 import { S3Connection } from './s3-connection.ts'
 import { encryptionSetting } from './store-settings.ts'

@@ -1,4 +1,6 @@
-import { ErrorCode, formatSessionId, OpCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import type { Checker } from '../../../checkers/checker.ts'
 import { resultsProblem } from '../../../checkers/predicted-writes.ts'
 import {

@@ -1,4 +1,5 @@
-import { ErrorCode, errorName, type SessionId } from '@quorate/protocol'
+import { ErrorCode, errorName } from '@quorate/protocol/client/error-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Checker } from '../../../checkers/checker.ts'
 import type { Outcome } from '../../../client/operation.ts'
 import type { Observation } from '../../../history/observation.ts'

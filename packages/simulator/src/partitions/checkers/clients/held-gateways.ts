@@ -1,4 +1,4 @@
-import type { GroupId } from '@quorate/partition'
+import type { GroupId } from '@quorate/partition/model/records'
 import type { Checker } from '../../../checkers/checker.ts'
 import { NeedlessReloads } from '../../../checkers/sessions/needless-reloads.ts'
 import type { Observation } from '../../../history/observation.ts'

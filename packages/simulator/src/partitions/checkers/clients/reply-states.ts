@@ -1,11 +1,9 @@
 /** Which states of the combined tree can explain a reply. */
-import {
-  type DeleteSubtreeRequest,
-  ErrorCode,
-  isSequential as isSequentialMode,
-  OpCode,
-  type SessionId,
-} from '@quorate/protocol'
+import { isSequential as isSequentialMode } from '@quorate/protocol/client/create-mode'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import type { DeleteSubtreeRequest } from '@quorate/protocol/client/large-tree-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { effectsProblem, resultsProblem } from '../../../checkers/predicted-writes.ts'
 import { statProblem } from '../../../checkers/read-state.ts'
 import {

@@ -1,4 +1,5 @@
-import { formatSessionId, OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { Checker } from '../../../checkers/checker.ts'
 import type { Operation } from '../../../client/operation.ts'
 import type { Observation } from '../../../history/observation.ts'

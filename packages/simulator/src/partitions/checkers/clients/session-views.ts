@@ -1,5 +1,5 @@
 /** How far each session has provably got in the combined history. `CrossGroupOrder` and `WatchEvents` share this knowledge. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 
 export interface SessionView {
   /** The commit index that the session's replies have reached. No later reply may show an older state. */

@@ -4,7 +4,7 @@
  * An event does not say which change it reports, and the moment at which a watch was set is known only within bounds. So each path has
  * a set of cursors: the changes that its last event may have reported. A history is wrong only if no choice explains it.
  */
-import { EventType } from '@quorate/protocol'
+import { EventType } from '@quorate/protocol/client/watch-event'
 import type { WatchLists } from '../../../client/operation.ts'
 import { parentOf } from '../../../history/txn-steps.ts'
 import type { Change, CombinedTree } from '../../model/combined-tree.ts'

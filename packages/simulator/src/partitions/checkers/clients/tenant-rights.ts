@@ -4,7 +4,7 @@
  * 1. An event may be missing only if a version of the rules that the session's gateway has used since the change forbids it.
  * 2. A login also counts for the events since the connection's setWatches, unless the connection ends before they can arrive.
  */
-import type { AccessRules } from '@quorate/replica/internal'
+import type { AccessRules } from '@quorate/replica/access/access-rules'
 import { allows, needsToSee } from '../../../checkers/access/access-model.ts'
 import { indexInUse, type RuleVersions } from '../../../checkers/access/server-rules.ts'
 import type { Change } from '../../model/combined-tree.ts'

@@ -1,4 +1,6 @@
-import { ErrorCode, EventType, type SessionId, WatcherType } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { ServerRules } from '../../../checkers/access/server-rules.ts'
 import type { Checker } from '../../../checkers/checker.ts'
 import { watchKind } from '../../../client/client-watches.ts'

@@ -1,5 +1,5 @@
 /** Compares what a replica holds at the end of a run with the combined tree. */
-import type { GroupId } from '@quorate/partition'
+import type { GroupId } from '@quorate/partition/model/records'
 import type { Checker } from '../../../checkers/checker.ts'
 import type { NodeView, TreeView } from '../../../history/tree-view.ts'
 import type { CombinedHistory } from '../../model/combined-history.ts'

@@ -1,4 +1,4 @@
-import { type GroupId, isServed } from '@quorate/partition'
+import { type GroupId, isServed } from '@quorate/partition/model/records'
 import type { Checker } from '../../../checkers/checker.ts'
 import type { Observation } from '../../../history/observation.ts'
 import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'

@@ -1,2 +1,0 @@
-/** For the repository's own scripts. */
-export { createPool, type RunPool } from './worker-pool.ts'
