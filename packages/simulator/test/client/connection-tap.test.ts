@@ -18,6 +18,8 @@ import { encode } from '@quorate/protocol/jute/codec'
 import { ConnectionTap } from '../../src/client/connection-tap.ts'
 import { TestWorld } from '../test-world.ts'
 
+const header = (xid: number): Uint8Array => encode(replyHeader, { xid, zxid: 5, err: 0 })
+
 function frame(...parts: Uint8Array[]): Buffer {
   const all = Buffer.concat([Buffer.alloc(4), ...parts])
   all.writeInt32BE(all.length - 4)
@@ -38,7 +40,6 @@ test('an event after an unknown outcome is observed only if the client keeps the
     tap.sent(frame(encode(requestHeader, { xid: 2, type: OpCode.outcomes }), question))
 
     const unknown = { xid: 1, state: OutcomeState.unknown, zxid: 0, err: 0, body: null }
-    const header = (xid: number): Uint8Array => encode(replyHeader, { xid, zxid: 5, err: 0 })
     const reply = frame(header(2), encode(outcomesResponse, [unknown]))
     const event = frame(header(-1), encode(watcherEvent, { type: 1, state: 3, path: '/a' }))
     const lengths: number[] = []

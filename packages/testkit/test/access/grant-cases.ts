@@ -17,7 +17,7 @@ import { Capability } from '@quorate/protocol/client/connect-records'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { digestId } from '@quorate/protocol/client/digest-auth'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
-import type { OpCode, OpName } from '@quorate/protocol/client/op-code'
+import { OpCode, type OpName } from '@quorate/protocol/client/op-code'
 import { createdPathsProof, outcomesRequest } from '@quorate/protocol/client/outcome-records'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
