@@ -1,7 +1,7 @@
 /** Runs the offline commands in this process, and locates the fixtures that Apache ZooKeeper wrote. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { Help, parseArguments } from '../src/arguments/parser.ts'
+import { parseArguments } from '../src/arguments/parser.ts'
 import type { Syntax } from '../src/arguments/syntax.ts'
 import type { TextOutput } from '../src/terminal/text-output.ts'
 
@@ -38,8 +38,8 @@ export function parse<A>(
   environment: NodeJS.ProcessEnv = {},
 ): A {
   const result = parseArguments(syntax, args, environment)
-  assert.ok(!(result instanceof Help))
-  return result
+  assert.ok(result !== 'help')
+  return result.value
 }
 
 export function jsonLines(text: string): readonly Readonly<Record<string, unknown>>[] {

@@ -7,8 +7,8 @@ import {
   StandardOutput,
   type TextOutput,
 } from '../terminal/text-output.ts'
-import { splitPlainLine } from './plain-line.ts'
-import { type CommandListing, type GroupSyntax, interpret, type Syntax } from './syntax.ts'
+import { isHelp, parseArguments } from './parser.ts'
+import type { CommandListing, GroupSyntax, Syntax } from './syntax.ts'
 import { UsageError } from './usage-error.ts'
 
 export interface Command {
@@ -42,8 +42,8 @@ export function defineCommand<A>(
   const run = async (args: readonly string[], output: TextOutput = new StandardOutput()) => {
     const messages = messagesOf(syntax.name, output)
     try {
-      const options = await read(syntax, args)
-      if (typeof options === 'string') return print(output, options)
+      const options = read(syntax, args)
+      if (options === 'help') return print(output, (await import('./help.ts')).commandHelp(syntax))
       const exitCode = await work(options.value, messages, output)
       printLines(output, [])
       return exitCode ?? 0
@@ -58,17 +58,9 @@ export function defineCommand<A>(
   return Object.assign(run, { syntax })
 }
 
-/** @returns the parsed arguments, or the help text */
-async function read<A>(
-  syntax: Syntax<A>,
-  args: readonly string[],
-): Promise<{ readonly value: A } | string> {
+function read<A>(syntax: Syntax<A>, args: readonly string[]): { readonly value: A } | 'help' {
   try {
-    const line = splitPlainLine(syntax, syntax.normalize?.(args) ?? args)
-    if (line !== undefined) return { value: interpret(syntax, line, process.env) }
-    const parser = await import('./parser.ts')
-    const value = parser.parseArguments(syntax, args)
-    return value instanceof parser.Help ? value.text : { value }
+    return parseArguments(syntax, args)
   } catch (cause) {
     throw UsageError.withAdvice(cause as Error, syntax.name, 'options')
   }
@@ -94,13 +86,13 @@ export function defineGroup(syntax: GroupSyntax<CommandEntry>): Command {
     if (word !== undefined && Object.hasOwn(syntax.commands, word))
       return (await syntax.commands[word]!.load()).run(rest, output)
     if (word === 'help') return run([...rest, '--help'], output)
-    const { groupHelp, unknownCommand } = await import('./parser.ts')
-    if (word === '--help' || word === '-h') return print(output, groupHelp(syntax).text)
+    const { groupHelp, unknownCommand } = await import('./help.ts')
+    if (word !== undefined && isHelp(word)) return print(output, groupHelp(syntax))
     const { warn } = messagesOf(syntax.name, output)
     if (word === undefined) {
       ignoreClosedOutput()
       warn('No command was given.')
-      output.notice(`\n${groupHelp(syntax).text}`)
+      output.notice(`\n${groupHelp(syntax)}`)
     } else {
       const error = UsageError.withAdvice(unknownCommand(syntax, args), syntax.name, 'commands')
       warn(`${error.message} (${error.code})`)
@@ -115,7 +107,7 @@ export function defineListingGroup(syntax: GroupSyntax<CommandEntry>): Command {
   const group = defineGroup(syntax)
   const run = (args: readonly string[], output?: TextOutput): Promise<number> => {
     const [word = '--'] = args
-    const namesNoCommand = word.startsWith('-') && word !== '--help' && word !== '-h'
+    const namesNoCommand = word.startsWith('-') && !isHelp(word)
     return group(namesNoCommand ? ['list', ...args] : args, output)
   }
   return Object.assign(run, { syntax })

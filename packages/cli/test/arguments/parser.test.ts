@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import * as fc from 'fast-check'
-import { splitPlainLine } from '../../src/arguments/plain-line.ts'
-import { defineSyntax, interpret } from '../../src/arguments/syntax.ts'
+import { defineSyntax } from '../../src/arguments/syntax.ts'
 import { whole } from '../../src/arguments/values.ts'
 import { quorate } from '../../src/commands.ts'
 import { sessionArgumentsOf, sessionOptions } from '../../src/connection/tool-session.ts'
@@ -97,18 +96,15 @@ it('reports any command line in its own words', () => {
   fc.assert(property, { seed: 1, numRuns: 300 })
 })
 
-it('splits a plain line as the parser library does', () => {
-  const plain = ['a', '', '--id=1', '--output', '--output=', '--output=a=b', '--tls', '--dry-run']
-  const others = ['-', '--', '-h', '--no-tls', '--tls=', '--output=--tls', '--constructor']
-  const word = fc.constantFrom(...plain, ...plain, ...others)
-  const lines = fc.array(word, { maxLength: 5 })
-  const property = fc.property(lines, fc.boolean(), (args, stopsAtOperand) => {
-    const variant = { ...syntax, operandsMax: Infinity, stopsAtOperand }
-    const line = splitPlainLine(variant, args)
-    if (line !== undefined) assert.deepEqual(interpret(variant, line, {}), parse(variant, args))
-  })
-  fc.assert(property, { seed: 1, numRuns: 500 })
-  assert.ok(splitPlainLine(syntax, ['a', '--id', '1', '--output=b', '--dry-run']))
+it('reads a negative number as an operand or as a value', () => {
+  const { output, operands } = parse(syntax, ['-12', '--output', '-1e-5', '-.5'])
+  assert.deepEqual([output, operands], ['-1e-5', ['-12', '-.5']])
+})
+
+it('leaves everything from the first operand on to a command that stops there', () => {
+  const line = ['--dry-run', 'ls', '--output', '-h']
+  const values = parse({ ...syntax, operandsMax: Infinity, stopsAtOperand: true }, line)
+  assert.deepEqual([values['dry-run'], values.operands], [true, line.slice(1)])
 })
 
 it('suggests a command for a typo, and exits with 2', async () => {
