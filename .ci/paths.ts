@@ -97,7 +97,7 @@ const betweenServers = [
   source('security', 'peer-sasl peer-tls'),
   source('server', 'core ensemble join network/peer-ports partitions secrets'),
   source('server', 'features/autopilot features/backup features/diagnosis'),
-  source('server', 'features/forget features/maintenance features/secrets'),
+  source('server', 'features/forget features/maintenance features/peer-releases features/secrets'),
   source('tree', 'outcomes partition snapshot'),
 ]
 const client = [source('client')]

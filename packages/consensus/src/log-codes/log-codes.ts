@@ -289,7 +289,8 @@ const table = {
   SERVER_ADMITTED: { area: 'replication', level: 'info', meaning: 'The Raft or Paxos server `serverId` started empty and has caught up. If it is a voter, it now counts towards quorums.' },
   OBSERVER_MASTER: { area: 'replication', level: 'info', meaning: 'The follower `serverId` serves this observer.' },
 
-  PEER_CANNOT_ENFORCE: { area: 'membership', level: 'warn', meaning: 'Grants are enforced, so a server that runs Apache ZooKeeper, or a release without grants, was refused. A `reconfig` that adds it fails with NewConfigNoQuorum.', action: 'Upgrade or remove that server, or run `quorate grants mode off`.' },
+  PEER_CANNOT_ENFORCE: { area: 'membership', level: 'warn', meaning: 'Grants are enforced, so a server that cannot enforce them, such as Apache ZooKeeper, was refused. A `reconfig` that adds it fails with NewConfigNoQuorum.', action: 'Upgrade or remove that server, or run `quorate grants mode off`.' },
+  PEER_TOO_OLD: { area: 'membership', level: 'error', meaning: 'Another member runs a release of Quorate from which a rolling upgrade is not supported.', action: 'Stop all members, upgrade each of them, and start them again. The data needs no conversion.' },
   RECONFIG_REFUSED: { area: 'membership', level: 'warn', meaning: 'A Raft or Paxos leader refused a `reconfig` that changes more than one voter, or that has groups or weights. The client receives BadArguments.', action: 'Add or remove one voter per request.' },
   AUTOPILOT_STEP: { area: 'membership', level: 'info', meaning: 'Autopilot has promoted, demoted or removed the server `serverId`, or is transferring the leadership to it (`action`).' },
   AUTOPILOT_WAITING: { area: 'membership', level: 'info, warn', meaning: 'Autopilot makes no change for now (`state`).', action: 'If this is logged as a warning, see [why autopilot waits](../operations/membership.md#why-autopilot-waits).' },

@@ -156,6 +156,31 @@ test('a server that cannot enforce grants is not added or promoted while it is r
   assert.deepEqual([gate.isUnable(1_023), gate.isUnable(1_024)], [false, true])
 })
 
+test('a Quorate peer that cannot enforce grants is reported as too old, and Apache ZooKeeper is not', () => {
+  const codesFor = (peer: { capabilities?: number }, isEnforced: boolean): string[] => {
+    const codes: string[] = []
+    const gate = new GrantGate(
+      {
+        clock: new VirtualTime(),
+        host: { enforcesGrants: () => isEnforced } as never,
+        memberships: new MemoryMemberships(membershipOf({ voters: [1, 2] })),
+        report: ({ code }) => void codes.push(code),
+      },
+      new ProposalWindow(1),
+    )
+    assert.equal(gate.refuses(2, peer), codes.includes('PEER_CANNOT_ENFORCE'))
+    return codes
+  }
+  const old = { capabilities: PeerCapability.confirmedSync }
+  assert.deepEqual(codesFor(old, false), ['PEER_TOO_OLD'])
+  assert.deepEqual(codesFor(old, true), ['PEER_TOO_OLD', 'PEER_CANNOT_ENFORCE'])
+  for (const apache of [{}, { capabilities: 0 }]) {
+    assert.deepEqual(codesFor(apache, false), [])
+    assert.deepEqual(codesFor(apache, true), ['PEER_CANNOT_ENFORCE'])
+  }
+  assert.deepEqual(codesFor({ capabilities: PeerCapability.grants }, true), [])
+})
+
 test('a no-op is a whole header of an error transaction of session 0', () => {
   const header = noOpTxn(z11).slice(0, txnHeaderLength)
   assert.ok(isNoOp(header) && !isNoOp(header.subarray(0, -1)))

@@ -12,6 +12,7 @@ import { openGroupFeatures } from './group-features.ts'
 import { maintenanceFeature, type MaintenanceView } from './maintenance/feature.ts'
 import { memoryFeature, type MemoryView } from './memory/feature.ts'
 import { memoryMetrics } from './memory/metrics.ts'
+import { peerReleasesFeature } from './peer-releases/feature.ts'
 import { secretsFeature } from './secrets/feature.ts'
 import { tracingFeature } from './tracing/feature.ts'
 
@@ -43,6 +44,7 @@ export async function assemble(
   features.add(await secretsFeature(core))
   const memory = features.add(memoryFeature(core))
   const diagnosis = features.add(diagnosisFeature(core, tracer, memory))
+  features.add(peerReleasesFeature(core))
   const backups = features.add(await backupFeature(core, memory))
   const maintenance = features.add(maintenanceFeature(core, backups))
   const autopilot = features.add(await autopilotFeature(core))

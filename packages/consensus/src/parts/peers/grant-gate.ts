@@ -12,6 +12,7 @@ import type { Membership } from '../../quorum/membership.ts'
 import { serverOfLearner } from './diskless-id.ts'
 import type { ProposalWindow } from '../log/proposal-window.ts'
 import { ReportLimiter } from '../report-limiter.ts'
+import { peerTooOld } from './old-peer.ts'
 
 type GatePorts = Pick<EnginePorts, 'clock' | 'report' | 'host' | 'memberships'>
 
@@ -25,7 +26,7 @@ export function cannotEnforce(serverId: number, refused = 'server'): EngineRepor
   return {
     level: 'warn',
     code: 'PEER_CANNOT_ENFORCE',
-    message: `Refused ${refused} ${serverId}: it runs Apache ZooKeeper or an earlier release of Quorate, which cannot enforce grants. Upgrade or remove it, or run "quorate grants mode off".`,
+    message: `Refused ${refused} ${serverId}: it runs Apache ZooKeeper or an old release of Quorate, which cannot enforce grants. Upgrade or remove it, or run "quorate grants mode off".`,
     fields: { serverId },
   }
 }
@@ -64,6 +65,8 @@ export class GrantGate {
     const unable = this.#heardAtMsByServerId
     unable.delete(serverId)
     if ((capabilities & PeerCapability.grants) !== 0) return false
+    // Apache ZooKeeper announces nothing, and every supported release of Quorate announces grants.
+    if (capabilities !== 0 && this.capability !== 0) this.#reports.report(peerTooOld(serverId))
     if (unable.size >= serverCountMax) unable.clear()
     unable.set(serverId, this.#ports.clock.nowMs)
     if (!this.isEnforced) return false

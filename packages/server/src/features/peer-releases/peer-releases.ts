@@ -1,0 +1,65 @@
+/**
+ * Reports the members whose release of Quorate is too old to run beside this one. Their handshakes may look like those of a supported
+ * release, so this server asks each member for its version, once per term. A member that states no version is never reported.
+ */
+import { oldestPeerRelease, peerTooOld } from '@quorate/consensus/parts/peers/old-peer'
+import type { NoAnswer } from '../../ensemble/peer-questions.ts'
+
+export interface PeerReleasesParts {
+  /** The other members, without those that run Apache ZooKeeper, which would log an error for a question. */
+  readonly peerIds: () => readonly number[]
+  /** Sends the question `srvr`. Never rejects. */
+  readonly ask: (serverId: number) => Promise<object | NoAnswer>
+  readonly report: (report: ReturnType<typeof peerTooOld>) => void
+  readonly nowMs: () => number
+}
+
+/** The pause before a member that has not stated its version is asked again. It is longer than a question may take. */
+const retryMs = 10_000
+
+export class PeerReleases {
+  readonly #parts: PeerReleasesParts
+  /** The members that have stated their version in this term. */
+  readonly #knownIds = new Set<number>()
+  #dueAtMs = Infinity
+
+  constructor(parts: PeerReleasesParts) {
+    this.#parts = parts
+  }
+
+  termStarted(): void {
+    this.#knownIds.clear()
+    this.#dueAtMs = 0
+  }
+
+  /** Without a leader, this server does not know which members run Apache ZooKeeper. */
+  termEnded(): void {
+    this.#dueAtMs = Infinity
+  }
+
+  ticked(): void {
+    const { nowMs, peerIds } = this.#parts
+    if (nowMs() < this.#dueAtMs) return
+    this.#dueAtMs = nowMs() + retryMs
+    for (const id of peerIds()) if (!this.#knownIds.has(id)) void this.#check(id)
+  }
+
+  async #check(serverId: number): Promise<void> {
+    const release = releaseIn(await this.#parts.ask(serverId))
+    if (release === undefined) return
+    this.#knownIds.add(serverId)
+    if (rankOf(release) < rankOf(oldestPeerRelease))
+      this.#parts.report(peerTooOld(serverId, release))
+  }
+}
+
+/** Undefined also if the member does not serve, because `srvr` then has no version. */
+function releaseIn(answer: object | NoAnswer): string | undefined {
+  if (typeof answer === 'string' || !('text' in answer) || typeof answer.text !== 'string')
+    return undefined
+  return /^Zookeeper version: [\d.]+-quorate-(\d{1,3}\.\d{1,3}\.\d{1,3})\b/.exec(answer.text)?.[1]
+}
+
+function rankOf(release: string): number {
+  return release.split('.').reduce((rank, part) => rank * 1_000 + Number(part), 0)
+}
