@@ -136,7 +136,7 @@ module.exports = {
       name: 'core-and-features-do-not-use-the-facade',
       severity: 'error',
       // The others start a `Server`, or describe a running one.
-      from: { path: server, pathNot: [serverRoots, `${server}/(lifecycle|join|compat)/`] },
+      from: { path: server, pathNot: [serverRoots, `${server}/(lifecycle|join)/`] },
       to: { path: serverRoots },
     },
     ...engines.map((engine) => ({

@@ -1,5 +1,5 @@
 /**
- * The resources that a host program can replace: disks, directory locks, and connections to other servers. {@link thisMachine} is
+ * The resources that the test kit and tests replace: disks, directory locks, and connections to other servers. {@link thisMachine} is
  * the real machine; the test kit passes one that is in memory.
  */
 import { randomBytes } from 'node:crypto'
@@ -33,14 +33,14 @@ export interface Machine {
    * @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE
    */
   lock(directories: Parameters<typeof lockDirectories>[0]): Releasable
-  /** Returns warnings if data seems to be missing from the directories or stored elsewhere. Default: no check. */
-  missingDataWarnings?(directories: Directories): readonly LogLine[]
-  /** Throws if the server would begin an empty tree beside other data, or serve a snapshot without its log. Default: no check. */
-  checkDataPlace?(config: ServerConfig): void
-  /** Returns why files seem to be missing that no durable mark describes. Default: no check. */
-  findLostFiles?(disk: Disk, directories: Directories): string | undefined
-  /** Keeps the files that Apache ZooKeeper has left, and resolves with a line for the log. Default: they are purged like any others. */
-  keepInheritedFiles?(config: ServerConfig): Promise<LogLine | undefined>
+  /** Returns warnings if data seems to be missing from the directories or stored elsewhere. */
+  missingDataWarnings(directories: Directories): readonly LogLine[]
+  /** Throws if the server would begin an empty tree beside other data, or serve a snapshot without its log. */
+  checkDataPlace(config: ServerConfig): void
+  /** Returns why files seem to be missing that no durable mark describes. */
+  findLostFiles(disk: Disk, directories: Directories): string | undefined
+  /** Keeps the files that Apache ZooKeeper has left, and resolves with a line for the log. */
+  keepInheritedFiles(config: ServerConfig): Promise<LogLine | undefined>
   /** A server opens several disks, which differ in how they sync; all show the same files. */
   openDisk(options: NodeDiskOptions): Disk
   /** The key-value stores of a data directory. It changes no file. Default: RocksDB on the real disk. */
@@ -57,8 +57,8 @@ export interface Machine {
   freeBytes(directory: string): Promise<number>
   /** Whether `freeBytes` accounts for everything that can make a write fail, so that retries on a full disk need no back-off. */
   readonly isFreeSpaceExact?: boolean
-  /** Whether so many bytes can really be written in the directory, which a quota may prevent. Default: `freeBytes` decides. */
-  canWrite?(directory: string, sizeBytes: number): Promise<boolean>
+  /** Whether so many bytes can really be written in the directory, which a quota may prevent. */
+  canWrite(directory: string, sizeBytes: number): Promise<boolean>
   /** Waits between the steps of the background file check and between its looks for deleted files, and rejects when the signal aborts. Default: uses the real clock. */
   pauseFileCheck?(delayMs: number, signal: AbortSignal): Promise<void>
   /** Dials another member of the ensemble. */

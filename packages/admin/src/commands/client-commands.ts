@@ -64,7 +64,7 @@ export function resetConnections(server: InspectedServer): CommandFields {
 }
 
 export async function dump(server: InspectedServer): Promise<CommandFields> {
-  const listing = await server.listEphemerals?.()
+  const listing = await server.listEphemerals()
   if (!server.isServing) return { error: notServing }
   const sessions = server.sessions()
   const idsByExpiryMs = new Map(sessions.sessionIdsByExpiryMs)

@@ -26,15 +26,14 @@ export function configuration(server: InspectedServer): CommandFields {
 }
 
 export async function dirs(server: InspectedServer): Promise<CommandFields> {
-  const { dataDirBytes, dataLogDirBytes } =
-    (await server.measureDirectories?.()) ?? server.directorySizes()
+  const { dataDirBytes, dataLogDirBytes } = await server.measureDirectories()
   return { datadir_size: dataDirBytes, logdir_size: dataLogDirBytes }
 }
 
 export function hash(server: InspectedServer): CommandFields {
-  const groups = (server.groupDigests?.() ?? []).map(
-    ([group, digests]) => [String(group), digestFields(digests)] as const,
-  )
+  const groups = server
+    .groupDigests()
+    .map(([group, digests]) => [String(group), digestFields(digests)] as const)
   return {
     digests: digestFields(server.digests()),
     group_digests: groups.length === 0 ? undefined : new Entries(groups),
@@ -47,7 +46,7 @@ function digestFields(digests: ReturnType<InspectedServer['digests']>): CommandF
 
 /** As in Apache ZooKeeper, −1 stands for an unknown value. */
 export async function lastSnapshot(server: InspectedServer): Promise<CommandFields> {
-  const { lastSnapshotZxid = -1, lastSnapshotMs } = (await server.fileRange?.()) ?? {}
+  const { lastSnapshotZxid = -1, lastSnapshotMs } = await server.fileRange()
   return {
     zxid: formatZxid(lastSnapshotZxid),
     timestamp: lastSnapshotMs === undefined ? -1 : Math.floor(lastSnapshotMs / 1_000),
@@ -64,7 +63,7 @@ export function monitor(server: InspectedServer): CommandFields {
 }
 
 export async function serverStats(server: InspectedServer): Promise<CommandFields> {
-  const sizes = (await server.measureDirectories?.()) ?? server.directorySizes()
+  const sizes = await server.measureDirectories()
   const view = server.view()
   const proposals = server.ensemble?.leading?.proposalBytes
   const responses = bufferSizes({

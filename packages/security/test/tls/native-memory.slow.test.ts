@@ -38,7 +38,7 @@ for (const hasList of [false, true])
     const usedAfterVisits = async (): Promise<number> => {
       for (let at = 0; at < connectionCount; at++)
         await once(connect({ host, port, secureContext }).resume(), 'close')
-      for (let at = 0; at < 3; at++) await setImmediate(processMemory.collect!())
+      for (let at = 0; at < 3; at++) await setImmediate(processMemory.collect())
       return usage().usedBytes
     }
     const before = await usedAfterVisits()

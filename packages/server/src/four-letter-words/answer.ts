@@ -65,14 +65,14 @@ export function answerWord(
     case 'dump': {
       const answer = (listing?: EphemeralListing): string =>
         server.isServing ? dump(server, listing) : `${notServing}\n`
-      return (server.isServing ? server.listEphemerals?.()?.then(answer) : undefined) ?? answer()
+      return (server.isServing ? server.listEphemerals()?.then(answer) : undefined) ?? answer()
     }
     case 'conf':
     case 'dirs': {
       if (!server.isServing) return `${notServing}\n`
       const answer = (sizes: DirectorySizes): string =>
         word === 'conf' ? conf(server, sizes) : dirs(sizes)
-      return server.measureDirectories?.().then(answer) ?? answer(server.directorySizes())
+      return server.measureDirectories().then(answer)
     }
     default:
       return server.isServing ? answers[word](server) : `${notServing}\n`

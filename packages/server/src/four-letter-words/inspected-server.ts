@@ -173,21 +173,17 @@ export interface InspectedServer {
   view(): ServerView
   sessions(): SessionsView
   /** Undefined unless the server is partitioned. {@link sessions} then has only the root group's ephemeral nodes. */
-  listEphemerals?(): Promise<EphemeralListing> | undefined
+  listEphemerals(): Promise<EphemeralListing> | undefined
   watches(): WatchesView
   connections(): Iterable<ListedConnection>
-  /** It blocks on the disk, as {@link lastSnapshot} does. */
-  directorySizes(): DirectorySizes
-  /** Like {@link directorySizes}, without blocking. If the disk takes more than 2 s, the result is the previous one, or else zeros. */
-  measureDirectories?(): Promise<DirectorySizes>
+  /** Measures in the background. If the disk takes more than 2 s, the result is the previous one, or else zeros. */
+  measureDirectories(): Promise<DirectorySizes>
   /** Waits no longer than {@link measureDirectories}. It rejects if a directory cannot be listed. */
-  fileRange?(): Promise<FileRange>
-  /** The snapshot file with the highest zxid, if there is one. */
-  lastSnapshot(): { readonly zxid: Zxid; readonly path: string } | undefined
+  fileRange(): Promise<FileRange>
   /** The tree's digest at some zxids, oldest first; the digest as a signed 64-bit number. */
   digests(): Iterable<readonly [zxid: Zxid, digest: bigint]>
   /** As {@link digests}, for each data group on this server. */
-  groupDigests?(): readonly (readonly [group: number, digests: Iterable<readonly [Zxid, bigint]>])[]
+  groupDigests(): readonly (readonly [group: number, digests: Iterable<readonly [Zxid, bigint]>])[]
   /** Further lines of `mntr`: names without `zk_`, values as they are printed. */
   metrics(): Iterable<readonly [name: string, value: string]>
   /** Lines of `envi`: names and values. */

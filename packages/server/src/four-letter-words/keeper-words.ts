@@ -42,8 +42,7 @@ export class KeeperWords {
     // The tree can be ahead of the log, such as after a snapshot has been installed.
     const last = Math.max(committed, driver.replica.inspection.lastLoggedZxid)
     try {
-      const { firstLogZxid: first = 0, lastSnapshotZxid = 0 } =
-        (await inspection.fileRange?.()) ?? {}
+      const { firstLogZxid: first = 0, lastSnapshotZxid = 0 } = await inspection.fileRange()
       return lines({
         first_log_idx: first,
         first_log_term: epochOf(first),

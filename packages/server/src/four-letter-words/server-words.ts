@@ -144,7 +144,7 @@ export function dirs(sizes: DirectorySizes): string {
 /** The digests of a partitioned server's data groups follow those of the root group, each under a heading. */
 export function hash(server: InspectedServer): string {
   let text = digestLines(server.digests())
-  for (const [group, digests] of server.groupDigests?.() ?? [])
+  for (const [group, digests] of server.groupDigests())
     text += `Group ${group}:\n${digestLines(digests)}`
   return text
 }

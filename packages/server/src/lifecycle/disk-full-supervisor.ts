@@ -57,8 +57,6 @@ export interface SupervisorOptions {
   readonly untilRemoved?: (() => Promise<boolean>) | undefined
   /** Called when the server has stopped permanently, to release the resources shared across restarts. May be called more than once. */
   readonly stopped?: () => void
-  /** The log messages for when the disk fills up and when it has space again. */
-  readonly messages: { readonly diskFull: string; readonly diskHasSpace: string }
 }
 
 /** The interval between checks of free disk space. */
@@ -67,6 +65,18 @@ const checkIntervalMs = 1_000
 const checkIntervalMsMax = 16_000
 /** If the disk is full again this soon after writes resumed, the checks back off. */
 const backOffWindowMs = 30_000
+
+const standaloneMessages = {
+  diskFull:
+    'The disk is full or its quota is exceeded. The server serves reads and refuses writes with NotReadOnly. Free some disk space; writes then resume automatically.',
+  diskHasSpace: 'The disk has free space again. Writes have resumed.',
+}
+
+const memberMessages = {
+  diskFull:
+    'The disk is full or its quota is exceeded. This member has stopped voting. Free some disk space; it then rejoins automatically.',
+  diskHasSpace: 'The disk has free space again. This member is rejoining the ensemble.',
+}
 
 const diskFullWithoutService =
   'The disk is full or its quota is exceeded. With RocksDB storage or partitioning, the server serves no clients meanwhile. Free some disk space; it then resumes automatically.'
@@ -260,7 +270,8 @@ export class DiskFullSupervisor implements RunningServer {
 
   /** @returns the error if the restart failed for a reason other than a full disk */
   async #recoverFromFullDisk(): Promise<ServerError | undefined> {
-    const { messages, config } = this.#options
+    const { config } = this.#options
+    const messages = config.ensemble === undefined ? standaloneMessages : memberMessages
     // RocksDB storage cannot cache changes without writing them, and a data group's replica cannot run without its disk.
     const needsDisk = isStoredMode(config) || config.partitions !== undefined
     this.#report('error', 'DISK_FULL', needsDisk ? diskFullWithoutService : messages.diskFull)

@@ -11,7 +11,7 @@ export interface RunningServer {
   readonly securePort?: number | undefined
   /** Resolves with the error if the server stops because of a failure. */
   readonly failure: Promise<ServerError>
-  /** Resolves after the server has stopped because it left its ensemble or was removed from it. */
+  /** Resolves after the server has stopped because it left its ensemble or was removed from it. Only a supervisor has it. */
   readonly removed?: Promise<void>
   /** The role in which it serves clients; undefined while it serves none. */
   readonly mode: ServerMode | undefined

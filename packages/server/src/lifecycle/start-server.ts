@@ -1,8 +1,7 @@
 /** Starts a server that keeps running on a full disk. */
 import { assignLive } from '@quorate/config/reload/live-config'
 import type { ServerJoin } from '../join/server-join.ts'
-import { DiskFullSupervisor, type SupervisorOptions } from './disk-full-supervisor.ts'
-import type { RunningServer } from './running-server.ts'
+import { DiskFullSupervisor } from './disk-full-supervisor.ts'
 import { checkBeforeChange } from './start-checks.ts'
 import { thisMachine } from '../machine.ts'
 import { openSecurity } from './server-security.ts'
@@ -21,35 +20,13 @@ export interface StartOptions extends Pick<
   readonly onWaiting?: (() => void) | undefined
 }
 
-const standaloneMessages = {
-  diskFull:
-    'The disk is full or its quota is exceeded. The server serves reads and refuses writes with NotReadOnly. Free some disk space; writes then resume automatically.',
-  diskHasSpace: 'The disk has free space again. Writes have resumed.',
-}
-
-const memberMessages = {
-  diskFull:
-    'The disk is full or its quota is exceeded. This member has stopped voting. Free some disk space; it then rejoins automatically.',
-  diskHasSpace: 'The disk has free space again. This member is rejoining the ensemble.',
-}
-
-/**
- * Starts a standalone server that the caller assembles in `begin`. Like any server, it keeps running on a full disk.
- * @throws ServerError; nothing is left running or locked
- */
-export async function startStandaloneServer(
-  options: Omit<SupervisorOptions, 'messages'>,
-): Promise<RunningServer> {
-  return await DiskFullSupervisor.start({ ...options, messages: standaloneMessages })
-}
-
 /**
  * Starts the server that the configuration describes. When this resolves, a standalone server is serving clients, and an ensemble
  * member has begun leader election. A server that joins waits here for as long as no member admits it. If the disk is full, this
  * resolves with a server that may have no open port until there is space.
  * @throws ServerError; nothing is left running or locked
  */
-export async function startServer(options: StartOptions): Promise<RunningServer> {
+export async function startServer(options: StartOptions): Promise<DiskFullSupervisor> {
   // Load the credentials once, so that a key store that is damaged later cannot prevent a restart after a full disk.
   const security = await openSecurity(options.config, options.log, options.machine)
   const { reloader } = options
@@ -75,7 +52,6 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
         return (await join?.prepare(config, options.signal)) ?? config
       },
       untilRemoved: join?.untilRemoved.bind(join),
-      messages: options.config.ensemble === undefined ? standaloneMessages : memberMessages,
       begin: async (how) => {
         const config = { ...how.config }
         if (reloader !== undefined) assignLive(config, reloader.state.live)

@@ -23,7 +23,7 @@ export interface MemoryGauge {
   /** Frees garbage, without a long pause. Never rejects. */
   reclaim(): Promise<void>
   /** Collects garbage at once, and stops the thread meanwhile. */
-  collect?(): void
+  collect(): void
 }
 
 interface Trim {

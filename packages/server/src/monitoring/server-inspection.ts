@@ -4,7 +4,7 @@ import type { BackupStatus } from '@quorate/backup/schedule/backup-status'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
 import type { Membership } from '@quorate/consensus/quorum/membership'
-import { listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
+import { versionDirectory } from '@quorate/log/disk/data-directories'
 import type { Disk } from '@quorate/log/disk/disk'
 import type { PartitionNode } from '@quorate/partition/hosting/partition-node'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
@@ -212,11 +212,6 @@ export class ServerInspection implements InspectedServer {
     return { replica: driver.replica, isRoot: true, meters, terms: member?.terms, config }
   }
 
-  lastSnapshot(): { readonly zxid: Zxid; readonly path: string } | undefined {
-    const { disk, config } = this.#sources
-    return listSnapshots(disk, versionDirectory(config.dataDir))[0]
-  }
-
   monotonicMs(): number {
     return monotonicMs()
   }
@@ -257,19 +252,10 @@ export class ServerInspection implements InspectedServer {
     }
   }
 
-  directorySizes(): DirectorySizes {
-    const { disk, config, stores, partitions } = this.#sources
-    const groups = partitions?.groupDirectories ?? []
-    let storeBytes = stores?.diskBytes() ?? 0
-    if (stores !== undefined)
-      for (const { dataDir } of groups) storeBytes += new StoreFiles(dataDir).sizeBytes()
-    return totalSizes(disk, [config, ...groups], storeBytes)
-  }
-
   async #measureDirectories(): Promise<DirectorySizes> {
     const { disk, config, stores } = this.#sources
     const groups = await this.#groupDirectories()
-    let storeBytes = (await stores?.measureDiskBytes?.()) ?? stores?.diskBytes() ?? 0
+    let storeBytes = (await stores?.measureDiskBytes()) ?? 0
     if (stores !== undefined)
       for (const { dataDir } of groups) storeBytes += await new StoreFiles(dataDir).measureBytes()
     return readInBackground(disk, (view) => totalSizes(view, [config, ...groups], storeBytes))

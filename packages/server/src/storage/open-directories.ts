@@ -13,7 +13,7 @@ export function openDirectories(
   machine: Machine,
   log: LogSink<LogCode>,
 ): Releasable {
-  machine.checkDataPlace?.(config)
+  machine.checkDataPlace(config)
   const lock = machine.lock(config)
   if (lock.isEnforced === false) {
     log.write({
@@ -24,7 +24,7 @@ export function openDirectories(
   }
   // Another implementation of the machine may have codes of its own.
   const anyCodes: LogSink = log
-  for (const line of machine.missingDataWarnings?.(config) ?? []) anyCodes.write(line)
+  for (const line of machine.missingDataWarnings(config)) anyCodes.write(line)
   return lock
 }
 
@@ -34,7 +34,7 @@ export async function inheritFiles(
   machine: Machine,
   log: LogSink,
 ): Promise<void> {
-  const line = await machine.keepInheritedFiles?.(config)
+  const line = await machine.keepInheritedFiles(config)
   if (line !== undefined) log.write(line)
 }
 

@@ -68,11 +68,11 @@ export class ReplicaFiles {
     const space = new SpaceManager({
       ...parts,
       disk,
-      compact: () => this.stores?.files.compact?.(),
+      compact: () => this.stores?.files.compact(),
     })
     this.space = space
     const isStoreDeleted = async (): Promise<boolean> =>
-      (await this.stores?.files.isDeleted?.()) === true
+      (await this.stores?.files.isDeleted()) === true
     this.snapshots = new SnapshotManager({ ...parts, disk, space, isStoreDeleted })
     this.#parts = parts
     this.#marker = new LogMarkerWriter(this.snapshots.disk, config)
@@ -100,7 +100,7 @@ export class ReplicaFiles {
       explainDamage: (problem) => withLogAdvice(this.disk, config, problem),
       // Apache ZooKeeper leaves no data groups.
       findLostFiles: () =>
-        parts.spaceSums === undefined ? machine.findLostFiles?.(this.disk, config) : undefined,
+        parts.spaceSums === undefined ? machine.findLostFiles(this.disk, config) : undefined,
       journal: {
         ...config.history,
         allowedBytes: () => space.manager?.historyBytesMax ?? Infinity,

@@ -16,18 +16,18 @@ export class SnapshotJob {
   /**
    * @param ended called once, unless the job is stopped first
    * @param pacer without one, the snapshot is written at full speed
-   * @param admit each step waits for its result, and the job ends with its error. Passing the promise itself is deprecated.
+   * @param admit each step waits for its result, and the job ends with its error.
    */
   constructor(
     writer: SnapshotWriter,
     ended: (error: Error | undefined) => void,
     pacer?: SnapshotPacer,
-    admit?: (() => StepAdmission | undefined) | StepAdmission,
+    admit: () => StepAdmission | undefined = () => undefined,
   ) {
     this.#writer = writer
     this.#ended = ended
     this.#pacer = pacer
-    this.#admit = typeof admit === 'function' ? admit : () => admit ?? undefined
+    this.#admit = admit
     this.#requestStep()
   }
 

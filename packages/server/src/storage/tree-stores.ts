@@ -21,13 +21,11 @@ export interface MachineStores {
   /** Whether anything is stored, including what an interrupted migration has left. */
   hasFiles(): boolean
   /** The disk space of all stores and checkpoints. */
-  diskBytes(): number
-  /** Like `diskBytes`, without blocking. */
-  measureDiskBytes?(): Promise<number>
+  measureDiskBytes(): Promise<number>
   /** Frees the space of overwritten and deleted values in the open store. */
-  compact?(): Promise<void>
+  compact(): Promise<void>
   /** Whether the files of the open store have been deleted. */
-  isDeleted?(): Promise<boolean>
+  isDeleted(): Promise<boolean>
   /** Closes what is still open, and resolves when the directory no longer changes. */
   close(): Promise<void>
 }
@@ -42,13 +40,12 @@ export interface TreeStores {
 
 function openRocksStores(
   options: Required<Omit<RocksDirectoryOptions, 'isReadOnly'>>,
-): Required<MachineStores> {
+): MachineStores {
   const directory = new RocksDirectory(options)
   return {
     directory,
     checkAvailable: () => void loadBinding(),
     hasFiles: () => directory.hasFiles(),
-    diskBytes: () => directory.diskBytes(),
     measureDiskBytes: () => new StoreFiles(options.dataDir).measureBytes(),
     compact: () => directory.compact(),
     isDeleted: () => directory.isDeleted(),

@@ -79,7 +79,9 @@ function server(fields: Partial<InspectedServer> = {}): InspectedServer {
     connectionCount: 3,
     uptimeMs: 0,
     slowSyncCount: 0,
-    lastSnapshot: () => undefined,
+    fileRange: async () => ({}),
+    listEphemerals: () => undefined,
+    groupDigests: () => [],
     traceMask: 306n,
     monotonicMs: () => 1_000,
     wallMs: () => 1_795_362_099_298,
@@ -112,13 +114,20 @@ function server(fields: Partial<InspectedServer> = {}): InspectedServer {
       sessionIdsByPath: new Map([['/p', [session, (session + 1n) as SessionId]]]),
     }),
     connections: () => listed,
-    directorySizes: () => ({ dataDirBytes: 67_109_337, dataLogDirBytes: 5 }),
+    measureDirectories: async () => ({ dataDirBytes: 67_109_337, dataLogDirBytes: 5 }),
     digests: () => [[0x80, -5n]],
     metrics: () => [['uptime', '651']],
     environment: () => [['zookeeper.version', '3.9.4-quorate 0.3.0']],
     resetServerStats() {},
     ...fields,
   }
+}
+
+/** `conf` and `dirs` wait for the sizes of the directories. */
+async function sizedAnswer(word: 'conf' | 'dirs', of: InspectedServer = server()): Promise<string> {
+  const text = await answerWord(word, new Uint8Array(0), of, 'all')
+  assert.ok(typeof text === 'string')
+  return text
 }
 
 function answer(
@@ -164,12 +173,12 @@ describe('answerWord', () => {
     )
   })
 
-  it('answers conf and dirs', () => {
+  it('answers conf and dirs', async () => {
     assert.equal(
-      answer('conf'),
+      await sizedAnswer('conf'),
       'clientPort=22931\nsecureClientPort=-1\ndataDir=/d/version-2\ndataDirSize=67109337\ndataLogDir=/l/version-2\ndataLogSize=5\ntickTime=500\nmaxClientCnxns=60\nminSessionTimeout=1000\nmaxSessionTimeout=10000\nclientPortListenBacklog=-1\nserverId=0\n',
     )
-    assert.equal(answer('dirs'), 'datadir_size: 67109337\nlogdir_size: 5\n')
+    assert.equal(await sizedAnswer('dirs'), 'datadir_size: 67109337\nlogdir_size: 5\n')
   })
 
   it('answers wchs, wchc and wchp', () => {
@@ -414,13 +423,16 @@ describe('answerWord of a member of an ensemble', () => {
     assert.equal(lastLines(answer('srvr', follower), 'Mode'), 'Mode: follower\nNode count: 7\n')
   })
 
-  it('shows its ports, its role and the membership in conf', () => {
+  it('shows its ports, its role and the membership in conf', async () => {
     assert.equal(
-      lastLines(answer('conf', server({ mode: 'follower', ensemble: following })), 'initLimit'),
+      lastLines(
+        await sizedAnswer('conf', server({ mode: 'follower', ensemble: following })),
+        'initLimit',
+      ),
       `initLimit=10\nsyncLimit=5\nelectionAlg=3\nelectionPort=42381\nquorumPort=42281\npeerType=0\nmembership: \n${membershipText}`,
     )
     const observing = { ...following, isObserver: true, electionPorts: [1, 2], quorumPorts: [3, 4] }
-    const text = answer('conf', server({ mode: 'observer', ensemble: observing }))
+    const text = await sizedAnswer('conf', server({ mode: 'observer', ensemble: observing }))
     assert.match(text, /\nelectionPort=1\|2\nquorumPort=3\|4\npeerType=1\n/)
   })
 
@@ -454,7 +466,7 @@ describe('answerWord of a member of an ensemble', () => {
     ])
   })
 
-  it('reports read-only mode, and then omits the ensemble values', () => {
+  it('reports read-only mode, and then omits the ensemble values', async () => {
     const readOnly = server({ mode: 'read-only', ensemble: following })
     assert.equal(answer('isro', readOnly), 'ro')
     for (const word of ['srvr', 'stat'] as const) {
@@ -463,7 +475,7 @@ describe('answerWord of a member of an ensemble', () => {
         'READ-ONLY mode; serving only read-only clients',
       )
     }
-    assert.match(answer('conf', readOnly), /peerType=0\n$/)
+    assert.match(await sizedAnswer('conf', readOnly), /peerType=0\n$/)
     assert.doesNotMatch(answer('mntr', readOnly), /peer_state|quorum_size/)
   })
 })

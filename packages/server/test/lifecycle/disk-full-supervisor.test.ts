@@ -27,8 +27,7 @@ const full = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, 'no s
 })
 
 function start(options: Partial<SupervisorOptions> & Pick<SupervisorOptions, 'begin'>) {
-  const messages = { diskFull: 'full', diskHasSpace: 'free' }
-  const defaults = { config, log: new LineLog(), machine, messages, wakeAfter: recordingWaits([]) }
+  const defaults = { config, log: new LineLog(), machine, wakeAfter: recordingWaits([]) }
   return DiskFullSupervisor.start({ ...defaults, ...options })
 }
 

@@ -24,4 +24,6 @@ export class FakeGauge implements MemoryGauge {
     this.reclaimCount++
     this.garbage = 0
   }
+
+  collect(): void {}
 }

@@ -70,13 +70,13 @@ it('a snapshot is aborted even if closing its file reports a full disk, as on NF
   assert.deepEqual(disk.list(directory), [])
 })
 
-it('a job waits for an admission that is given as a promise, as in 0.7.0', async () => {
+it('a job waits for its admission', async () => {
   const disk = new MemoryDisk()
   const directory = versionDirectory('/d')
   const writer = new SnapshotWriter(disk, directory, newTree().openImage())
   const admission = Promise.withResolvers<undefined>()
   const ended = Promise.withResolvers<Error | undefined>()
-  const job = new SnapshotJob(writer, ended.resolve, undefined, admission.promise)
+  const job = new SnapshotJob(writer, ended.resolve, undefined, () => admission.promise)
   await turnEnd()
   assert.deepEqual(disk.list(directory), [])
   admission.resolve(undefined)
@@ -84,24 +84,16 @@ it('a job waits for an admission that is given as a promise, as in 0.7.0', async
   assert.deepEqual(disk.list(directory), [basename(job.path)])
 })
 
-it('a job ends with the error of an admission that is given as a promise', async () => {
+it('a job ends with the error of its admission', async () => {
   const disk = new MemoryDisk()
   const directory = versionDirectory('/d')
   const writer = new SnapshotWriter(disk, directory, newTree().openImage())
   const refusal = new Error('The disk is full.')
   const ended = new Promise(
-    (resolve) => void new SnapshotJob(writer, resolve, undefined, Promise.resolve(refusal)),
+    (resolve) => void new SnapshotJob(writer, resolve, undefined, () => Promise.resolve(refusal)),
   )
   assert.equal(await ended, refusal)
   assert.deepEqual(disk.list(directory), [])
-})
-
-it('a job accepts null for no admission', async () => {
-  const writer = new SnapshotWriter(new MemoryDisk(), versionDirectory('/d'), newTree().openImage())
-  const ended = new Promise(
-    (resolve) => void new SnapshotJob(writer, resolve, undefined, null as never),
-  )
-  assert.ifError(await ended)
 })
 
 /** Writes 3 MB of znodes. @returns the file, and the most bytes that one write and one fsync covered */

@@ -28,7 +28,9 @@ export class FaultyStores {
       directory,
       checkAvailable() {},
       hasFiles: () => directory.hasStore(),
-      diskBytes: () => 0,
+      measureDiskBytes: () => Promise.resolve(0),
+      compact: () => Promise.resolve(),
+      isDeleted: () => Promise.resolve(false),
       close: () => Promise.resolve(this.crash()),
     }
   }

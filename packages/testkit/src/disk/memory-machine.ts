@@ -66,6 +66,17 @@ export class MemoryMachine implements Machine {
     return { release() {} }
   }
 
+  // Only its own server writes to this disk, so it has no misplaced, lost or inherited files.
+  readonly missingDataWarnings: Machine['missingDataWarnings'] = () => []
+  readonly checkDataPlace: Machine['checkDataPlace'] = () => {}
+  readonly findLostFiles: Machine['findLostFiles'] = () => undefined
+  readonly keepInheritedFiles: Machine['keepInheritedFiles'] = () => Promise.resolve(undefined)
+
+  /** The disk has no quota, so {@link freeBytes} alone decides. */
+  canWrite(): Promise<boolean> {
+    return Promise.resolve(true)
+  }
+
   openDisk(): Disk {
     return new FaultyDisk(this.#disk, this.faults, this.#mount)
   }

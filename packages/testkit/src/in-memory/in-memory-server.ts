@@ -1,7 +1,7 @@
 /** A server and its clients without sockets, on a virtual clock that the test advances. */
 import { nodeWorld } from '@quorate/client'
 import type { Transport, World } from '@quorate/client/core'
-import { startStandaloneServer } from '@quorate/server/lifecycle/start-server'
+import { DiskFullSupervisor } from '@quorate/server/lifecycle/disk-full-supervisor'
 import type { LogSink } from '@quorate/server/logging/server-log'
 import { TestClients } from '../client/test-clients.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
@@ -115,7 +115,7 @@ class PipeHost {
       clients: new TestClients(this.world),
       machine,
       start: () =>
-        startStandaloneServer({
+        DiskFullSupervisor.start({
           config,
           machine,
           log,

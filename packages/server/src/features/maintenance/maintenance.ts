@@ -11,7 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import type { Ensemble } from '../../ensemble/ensemble.ts'
-import { answerFrom, carefulAnswerMs, type Questions } from '../../ensemble/peer-questions.ts'
+import { carefulAnswerMs, type Questions } from '../../ensemble/peer-questions.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import type { ServerHealth } from '../../monitoring/server-health.ts'
 import type { ConnectionShedding } from '../../network/client-port/connection-shedding.ts'
@@ -182,11 +182,6 @@ export class Maintenance {
     if (voters === undefined) return true
     await this.#peers?.survey(voters.filter((id) => id !== serverId && id !== config?.serverId))
     return !voters.every(isOutside)
-  }
-
-  /** @deprecated The server answers its peers by itself. Resolves with undefined if the question is unknown. */
-  async answer(question: unknown): Promise<object | undefined> {
-    return await answerFrom(this.questions, question)
   }
 
   /** The server has begun to stop. */

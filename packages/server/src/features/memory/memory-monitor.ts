@@ -181,7 +181,7 @@ export class MemoryMonitor {
     if (this.usedBytes < Math.max(loadBytes + 3 * stepBytes, this.#collectedBytes + stepBytes))
       return
     this.#collectedBytes = this.usedBytes
-    this.#gauge.collect?.()
+    this.#gauge.collect()
   }
 
   #setLevel(level: MemoryLevel): void {

@@ -71,11 +71,6 @@ export class RocksDirectory implements StoreDirectory {
     return this.#files.exists()
   }
 
-  /** The size of all stores and checkpoints. A file that they share counts once. */
-  diskBytes(): number {
-    return this.#files.sizeBytes()
-  }
-
   open(): KeyValueStore | undefined {
     const current = this.#files.current()
     if (current === undefined) return undefined

@@ -11,7 +11,7 @@
  *       trash.5c1e…/            renamed in order to be removed, not yet complete, or being sent to another server
  */
 import { randomUUID } from 'node:crypto'
-import { closeSync, existsSync, openSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { copyFile, link, mkdir, open, readdir, rm, rmdir, stat } from 'node:fs/promises'
 import { rethrow } from '@quorate/log/disk/steps'
 import { currentStoreOf, folderOf } from '@quorate/log/directory/file-kinds'
@@ -41,19 +41,7 @@ export class StoreFiles {
     )
   }
 
-  sizeBytes(): number {
-    const sizeByInode = new Map<number, number>()
-    const visit = (path: string): void => {
-      // Compaction removes files at any time.
-      const stats = statSync(path, { throwIfNoEntry: false })
-      if (stats?.isFile() === true) sizeByInode.set(stats.ino, stats.size)
-      else for (const name of namesIn(path)) visit(`${path}/${name}`)
-    }
-    visit(this.#root)
-    return [...sizeByInode.values()].reduce((sum, size) => sum + size, 0)
-  }
-
-  /** Like {@link sizeBytes}, without blocking. What cannot be read counts as 0. */
+  /** The size of all stores and checkpoints. A file that they share counts once. What cannot be read counts as 0. */
   async measureBytes(): Promise<number> {
     const sizeByInode = new Map<number, number>()
     const paths = [this.#root]

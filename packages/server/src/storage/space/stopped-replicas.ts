@@ -87,7 +87,7 @@ export class RoomMaker {
     if (freeBytes < bytes) return { volume, bytes: bytes - freeBytes }
     // Any file frees an inode.
     if (!takesFiles) return { volume, bytes: 1, isEstimate: true }
-    const isRefused = (await machine.canWrite?.(directory, freeBytesMin)) === false
+    const isRefused = !(await machine.canWrite(directory, freeBytesMin))
     return { volume, bytes: isRefused ? bytes : 0 }
   }
 }

@@ -23,6 +23,6 @@ parentPort!.on('message', (search: Search | undefined) => {
   parentPort!.postMessage(own.find(search), [])
   liveBytes = Math.min(liveBytes, getHeapStatistics().external_memory)
   if (getHeapStatistics().external_memory < liveBytes + garbageBytesMax) return
-  processMemory.collect?.()
+  processMemory.collect()
   liveBytes = Infinity
 })

@@ -101,7 +101,9 @@ test('mntr and dirs report the cache and the store', limits, async (t) => {
   for (const name of ['cache_hits', 'cache_evictions', 'store_memory_bytes', 'store_disk_bytes'])
     assert.ok((await value(name)) > 0, name)
   const { inspection } = running.server.operations
-  assert.ok(inspection.directorySizes().dataDirBytes > (await value('store_disk_bytes')))
+  assert.ok(
+    (await inspection.measureDirectories()).dataDirBytes > (await value('store_disk_bytes')),
+  )
 })
 
 test('a requested snapshot replaces the previous one outside version-2', limits, async (t) => {
