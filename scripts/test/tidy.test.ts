@@ -207,13 +207,8 @@ test('every page of a recipe says what is guaranteed, and what not under partiti
 test('examples import only what the installed package exports', () => {
   const { exports } = JSON.parse(readText('package.json')) as { readonly exports: object }
   const installed = Object.keys(exports).map((path) => path.replace('.', 'quorate'))
-  const forClones = pages.filter((page) =>
-    readText(page).includes('The `quorate` package does not export this one.'),
-  )
   const texts = [
-    ...[...pages, ...filesBelow('examples', '.ts')]
-      .filter((file) => !forClones.includes(file))
-      .map((file) => ({ file, text: readText(file) })),
+    ...[...pages, ...filesBelow('examples', '.ts')].map((file) => ({ file, text: readText(file) })),
     ...sourceFiles().map((file) => ({
       file,
       text: (readText(file).match(/^ *\*.*/gm) ?? []).join('\n'),
