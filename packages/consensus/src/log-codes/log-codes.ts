@@ -119,7 +119,7 @@ const table = {
   FILES_INHERITED: { area: 'storage', level: 'info, warn', meaning: 'The snapshots and logs that Apache ZooKeeper has left are kept in the folder `inherited`. It is a warning if that has failed.' },
   DATA_FILES_MISSING: { area: 'storage', level: 'warn', meaning: 'There are no snapshots or logs, but other files show that this server had data.', action: 'Check the data directories and their volumes, unless you emptied them on purpose.' },
   DATA_FOUND_ELSEWHERE: { area: 'storage', level: 'warn', meaning: 'Snapshots or logs one level above or below the configured directory are ignored.', action: 'Stop the server, and correct the path as the message suggests.' },
-  DATA_LOCK_NOT_ENFORCED: { area: 'storage', level: 'warn', meaning: 'The file system has no file locks, so a second server in another container or on another host would not be refused.', action: 'Make sure that only one server uses the directory.' },
+  DATA_LOCK_NOT_ENFORCED: { area: 'storage', level: 'warn', meaning: 'The file system has no file locks, so a second server would not be refused.', action: 'Make sure that only one server uses the directory.' },
   SNAPSHOT_WRITTEN: { area: 'storage', level: 'info', meaning: 'A snapshot was written.' },
   SNAPSHOT_RESTORED: { area: 'storage', level: 'warn', meaning: '`/commands/restore` replaced this standalone server’s data and ended all sessions.', action: 'Check that the clients have reconnected.' },
   PARTITION_WRITES_STOPPED: { area: 'storage', level: 'warn', meaning: 'After `quorate partitions merge`, all writes fail with `NotReadOnly`, even across restarts.', action: 'Finish with `quorate restore`, or repeat the merge with `--cancel`.' },

@@ -2,12 +2,17 @@
  * Keeps two servers from writing into one data directory (ADR 21).
  *
  * The lock is a kernel lock on the file `quorate.lock` in the directory. It ends with its process, and it holds across containers
- * and under every path that leads to the directory.
+ * and under every path that leads to the directory. The file's content only names the owner, for an error message:
+ *
+ *     <process id> - - v2 <host name>
+ *
+ * The three fields in the middle keep the layout that a server of the previous release reads.
  *
  * Compatibility: a data directory that is in use is refused with exit code 3. ZooKeeper does not lock its directories, so two
  * servers with different client ports corrupt each other's files.
  */
 import { existsSync, realpathSync, rmSync, statSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { basename, dirname, sep } from 'node:path'
 import { absolutePath, isSameDirectory } from '@quorate/config/storage/paths'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
@@ -15,7 +20,6 @@ import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import { makeDurableDirectory, syncAncestors } from '../disk/durable-directory.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { type FileLock, isFileLocked, readLockFile, releaseFile, tryLockFile } from './file-lock.ts'
-import { describeOwner, isHeldByRecord, ownRecord } from './lock-owner.ts'
 
 /** An attempt is repeated when the lock file was removed or replaced during it. */
 const attemptsMax = 10
@@ -55,11 +59,10 @@ export class DataLock {
    */
   static checkFree(directory: string): void {
     const path = lockPath(directory)
-    const record = readLockFile(path)
-    if (isHeldByRecord(record) || isFileLocked(path)) throw inUse(directory, record)
+    if (isFileLocked(path)) throw inUse(directory, readLockFile(path))
   }
 
-  /** False on a file system without file locks, where the lock excludes only processes that this one can see. */
+  /** False on a file system without file locks, where a second server is not refused. */
   get isEnforced(): boolean {
     return this.#lock.isEnforced
   }
@@ -78,8 +81,6 @@ function lockPath(directory: string): string {
 
 /** @returns undefined if the attempt must be repeated */
 function tryAcquire(directory: string, path: string): FileLock | undefined {
-  const record = readLockFile(path)
-  if (isHeldByRecord(record)) throw inUse(directory, record)
   let lock: FileLock | undefined
   try {
     lock = tryLockFile(path)
@@ -91,20 +92,19 @@ function tryAcquire(directory: string, path: string): FileLock | undefined {
     return undefined
   }
   if (lock === undefined) throw inUse(directory, readLockFile(path))
-  if (!isHeldByRecord(lock.previousContent)) {
-    const own = ownRecord(lock)
-    lock.write(own)
-    if (lock.isCurrent() && (lock.isEnforced || readLockFile(path) === own)) return lock
-  }
+  lock.write(`${process.pid} - - v2 ${hostname()}`)
+  if (lock.isCurrent()) return lock
   lock.close()
   return undefined
 }
 
 function inUse(directory: string, record: string): ServerError {
+  const [, id, host] = /^(\d+) \S+ \S+ v2 ([\w.-]+)/.exec(record) ?? []
+  const owner = id === undefined ? 'another process' : `process ${id} on host ${host}`
   return new ServerError(
     'DATA_DIRECTORY_IN_USE',
     ExitCode.dataDirectory,
-    `The directory ${directory} is in use by ${describeOwner(record)}. Stop that server, or choose another directory (dataDir, dataLogDir).`,
+    `The directory ${directory} is in use by ${owner}. Stop that server, or choose another directory (dataDir, dataLogDir).`,
   )
 }
 

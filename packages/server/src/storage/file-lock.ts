@@ -3,7 +3,9 @@
  *
  * 1. The holder removes the file before it closes it. A contender therefore checks, after locking, that the path still names the file
  *    it locked.
- * 2. The two implementations exclude each other, so a glibc container and a musl container can share a volume.
+ * 2. The addon has no build for musl, so SQLite requests the lock there. The two requests exclude each other, so a glibc container and
+ *    a musl container can share a volume. SQLite is not used everywhere, because a process loses SQLite's lock when it closes any
+ *    descriptor of the file, as a program does that embeds a server and copies its directory.
  */
 import {
   type BigIntStats,
@@ -22,10 +24,8 @@ import { createRequire } from 'node:module'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
 export interface FileLock {
-  /** False if the file system or the platform has no file locks: only the file's content protects it then. */
+  /** False if the file system or the platform has no file locks. */
   readonly isEnforced: boolean
-  /** What the file contained when it was locked. */
-  readonly previousContent: string
   /** Replaces the file's content, if the disk has space for it. */
   write(content: string): void
   /** Whether the path still names the locked file. */
@@ -91,8 +91,12 @@ function loadAddon(): Addon | undefined {
 }
 
 /** The file holds no data. Every user may read it, to see that the directory is in use. */
+function openLockFile(path: string): number {
+  return openSync(path, constants.O_RDWR | constants.O_CREAT, 0o644)
+}
+
 function lockWithAddon(path: string, addon: Addon): FileLock | undefined {
-  const descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o644)
+  const descriptor = openLockFile(path)
   const outcome = requestLock(addon, descriptor, { shared: false })
   if (outcome !== 'conflict') return descriptorLock(path, descriptor, outcome === 'locked')
   closeSync(descriptor)
@@ -115,7 +119,6 @@ function descriptorLock(path: string, descriptor: number, isEnforced: boolean): 
   const locked = fstatSync(descriptor, { bigint: true })
   return {
     isEnforced,
-    previousContent: readLockFile(path),
     write(content) {
       try {
         // Overwrite before truncating, to keep the file's disk block. On a full disk, it may be the only space available.
@@ -138,18 +141,14 @@ function descriptorLock(path: string, descriptor: number, isEnforced: boolean): 
 /** An exclusive transaction on an empty database holds a POSIX lock on its file and writes nothing. */
 function lockWithSqlite(path: string): FileLock | undefined {
   if (isLockedForSqlite(path)) return undefined
-  const previousContent = readLockFile(path)
-  const openFile = (): number => openSync(path, constants.O_RDWR | constants.O_CREAT, 0o644)
   // SQLite locks only a database or an empty file.
-  if (previousContent !== '') truncateSync(path)
+  if (readLockFile(path) !== '') truncateSync(path)
   const before = statOf(path)
   const database = openLocked(path, 'PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
   if (database === 'conflict') return undefined
-  if (database === 'unsupported')
-    return { ...descriptorLock(path, openFile(), false), previousContent }
+  if (database === 'unsupported') return descriptorLock(path, openLockFile(path), false)
   return {
     isEnforced: true,
-    previousContent,
     write() {},
     // SQLite does not expose its descriptor. A file that it has just created counts as replaced, and is locked again.
     isCurrent: () => isSameFile(before, statOf(path)),

@@ -19,7 +19,7 @@ export function openDirectories(
     log.write({
       level: 'warn',
       code: 'DATA_LOCK_NOT_ENFORCED',
-      message: `File locks are not available for dataDir (${config.dataDir}) or dataLogDir. A second server in another container or on another host would not be refused, and would corrupt the data. Use a file system with locks, or ensure that only one server uses these directories.`,
+      message: `File locks are not available for dataDir (${config.dataDir}) or dataLogDir. A second server would not be refused, and would corrupt the data. Use a file system with locks, or ensure that only one server uses these directories.`,
     })
   }
   // Another implementation of the machine may have codes of its own.

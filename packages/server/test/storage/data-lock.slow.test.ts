@@ -69,15 +69,6 @@ async function holder(directory: string, options: ContenderOptions = {}) {
   return child
 }
 
-/** What version 0.1.0 would write for this process. */
-function releasedRecord(): string {
-  const directory = join(root, 'record')
-  const lock = DataLock.acquire(directory, create)
-  const record = readFileSync(join(directory, 'quorate.lock'), 'utf8')
-  lock.release()
-  return record.split(' ').slice(0, 3).join(' ')
-}
-
 function mockAddon(context: TestContext, code: string): void {
   const addon = createRequire(import.meta.url)('fs-native-extensions') as { tryLock(): boolean }
   context.mock.method(addon, 'tryLock', () => {
@@ -180,21 +171,13 @@ describe('DataLock', () => {
     assert.deepEqual(readdirSync(directory), [])
   })
 
-  it('takes over from a process id that belongs to another process by now', () => {
+  it('takes over an unlocked file that names a running process', () => {
     const directory = join(root, 'reused')
-    DataLock.acquire(directory, create).release()
-    writeFileSync(join(directory, 'quorate.lock'), `${process.pid} 1`)
-    DataLock.acquire(directory, create).release()
-  })
-
-  it('takes over from a process of an earlier boot', () => {
-    const directory = join(root, 'restarted')
-    const path = join(directory, 'quorate.lock')
+    mkdirSync(directory)
+    writeFileSync(join(directory, 'quorate.lock'), `${process.pid} - - v2 elsewhere`)
     const lock = DataLock.acquire(directory, create)
-    const [processId, startTime] = readFileSync(path, 'utf8').split(' ')
+    assert.throws(() => DataLock.checkFree(directory), inUse)
     lock.release()
-    writeFileSync(path, `${processId} ${startTime} 2c2d6f5e-0000-4000-8000-000000000000`)
-    DataLock.acquire(directory, create).release()
   })
 
   it('holds when the owner cannot be seen by its process id, as from another container', async () => {
@@ -231,19 +214,10 @@ describe('DataLock', () => {
   it('goes to exactly one of several processes that start at once after a crash', async () => {
     const directory = join(root, 'race')
     mkdirSync(directory)
-    writeFileSync(join(directory, 'quorate.lock'), `${releasedRecord()} v2 elsewhere`)
+    writeFileSync(join(directory, 'quorate.lock'), '1 - - v2 elsewhere')
     const contenders = await Promise.all([1, 2, 3].map(() => contender(directory)))
     const outcomes = await Promise.all(contenders.map(({ attempt }) => attempt()))
     assert.deepEqual(outcomes.toSorted(), [inUse.code, inUse.code, 'held'])
-  })
-
-  it('respects a running server of version 0.1.0, which holds no kernel lock', () => {
-    const directory = join(root, 'released')
-    mkdirSync(directory)
-    writeFileSync(join(directory, 'quorate.lock'), releasedRecord())
-    assert.throws(() => DataLock.acquire(directory, create), inUse)
-    assert.throws(() => DataLock.checkFree(directory), inUse)
-    assert.equal(readFileSync(join(directory, 'quorate.lock'), 'utf8'), releasedRecord())
   })
 
   it('holds in both directions between platforms with and without the addon', async () => {
@@ -279,12 +253,11 @@ describe('DataLock', () => {
     lock.release()
   })
 
-  it('falls back to the process id on a file system without locks, and says so', (context) => {
+  it('reports that it is not enforced on a file system without locks', (context) => {
     const directory = join(root, 'lockless')
     mockAddon(context, 'ENOTSUP')
     const lock = DataLock.acquire(directory, create)
     assert.equal(lock.isEnforced, false)
-    assert.throws(() => DataLock.acquire(directory, create), inUse)
     lock.release()
     assert.deepEqual(readdirSync(directory), [])
   })
