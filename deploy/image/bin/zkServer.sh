@@ -63,7 +63,8 @@ generate_config() {
   chmod 700 "${generated%/*}" 2>/dev/null || true
   if ((${#jaas[@]} > 0)); then
     write_private "$generated.jaas" "${jaas[@]}"
-    export JVMFLAGS="${JVMFLAGS:-} -Djava.security.auth.login.config=$generated.jaas"
+    # A mounted java.env may replace JVMFLAGS.
+    export _JAVA_OPTIONS="${_JAVA_OPTIONS:-} -Djava.security.auth.login.config=$generated.jaas"
   else
     rm -f "$generated.jaas"
   fi
@@ -127,13 +128,14 @@ start() {
     create_password "$ZOO_ADMIN_PASSWORD_FILE"
     set -- --set "quorate.adminPasswordFile=$ZOO_ADMIN_PASSWORD_FILE" "$@"
   fi
+  # These defaults go into JAVA_TOOL_OPTIONS, which has the lowest precedence, and which a mounted java.env does not usually replace.
   # ZooKeeper's admin server listens on all addresses. Quorate's default, loopback, cannot be reached from outside a container.
   if [[ -z $(value_in "$config" 'admin\.serverAddress') ]]; then
-    export SERVER_JVMFLAGS="-Dzookeeper.admin.serverAddress=0.0.0.0 ${SERVER_JVMFLAGS:-}"
+    export JAVA_TOOL_OPTIONS="-Dzookeeper.admin.serverAddress=0.0.0.0 ${JAVA_TOOL_OPTIONS:-}"
   fi
   # Docker and Podman send SIGKILL 10 s after SIGTERM, and an image cannot change that. A setting in zoo.cfg or JVMFLAGS takes precedence.
   if [[ -z $(value_in "$config" 'quorate\.drainTimeout') ]]; then
-    export SERVER_JVMFLAGS="-Dquorate.drainTimeout=7000 ${SERVER_JVMFLAGS:-}"
+    export JAVA_TOOL_OPTIONS="-Dquorate.drainTimeout=7000 ${JAVA_TOOL_OPTIONS:-}"
   fi
   export ZOOCFGDIR=${ZOOCFGDIR:-$conf_dir}
   # The server would warn that it does not read these.

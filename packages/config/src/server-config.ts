@@ -163,10 +163,6 @@ export interface ConfigSources {
   readonly environment?: Environment
   /** From `withServiceDefaults`. */
   readonly unevaluated?: readonly UnevaluatedOption[]
-  /** Replaces JVMFLAGS of `environment`. */
-  readonly jvmFlags?: string
-  /** Replaces SERVER_JVMFLAGS of `environment`. */
-  readonly serverJvmFlags?: string
   /** From the command line: a key, its value and the flag it came with. */
   readonly flags?: readonly SystemProperty[]
   /** Reads myid, the dynamic configuration file, environment files and option files. Default: from disk. */
@@ -252,12 +248,8 @@ function gather(
   reading: ConfigReading & { readonly text: string },
 ): Demands {
   const { configFile, fileName, bytes, text, readFile } = reading
-  const environment = {
-    ...sources.environment,
-    JVMFLAGS: sources.jvmFlags ?? sources.environment?.['JVMFLAGS'],
-    SERVER_JVMFLAGS: sources.serverJvmFlags ?? sources.environment?.['SERVER_JVMFLAGS'],
-  }
-  const options = findJavaOptions(environment, sources.environment && configFile, readFile)
+  const { environment } = sources
+  const options = findJavaOptions(environment ?? {}, environment && configFile, readFile)
   for (const notice of options.notices) settings.notice(notice)
   settings.addProperties(options.properties)
   const entries = parseZooCfg(text, fileName)
@@ -270,7 +262,7 @@ function gather(
   noticeInferredSettings(settings)
   noticeDisagreements(settings)
   const unevaluated = [...(sources.unevaluated ?? []), ...options.unevaluated]
-  return { unevaluated, properties: options.properties, entries, fileName }
+  return { ...options, unevaluated, entries, fileName }
 }
 
 function configOf(settings: Settings, reading: ConfigReading) {

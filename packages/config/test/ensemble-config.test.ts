@@ -77,7 +77,7 @@ describe('the configuration of an ensemble', () => {
   it('lets followers serve observers where a port for that is given', () => {
     const keys = ['observerMasterPort=2191', 'observer.reconnectDelayMs=500']
     const { ensemble } = resolve(`${base}${keys.join('\n')}\n${three}`, undefined, {
-      jvmFlags: '-Dzookeeper.observer.election.DelayMs=0',
+      environment: { JVMFLAGS: '-Dzookeeper.observer.election.DelayMs=0' },
     }).config
     assert.equal(ensemble?.observerMasterPort, 2191)
     assert.equal(ensemble.zab.hasObserverMasters, true)
@@ -101,7 +101,7 @@ describe('the configuration of an ensemble', () => {
       '-Dzookeeper.leader.maxTimeToWaitForEpoch=700 ' +
       '-Dzookeeper.commitLogCount=600 -Dzookeeper.forceSnapshotSync=true'
     const { config, notices } = resolve(`${base}${lines.join('\n')}\n${three}`, undefined, {
-      jvmFlags,
+      environment: { JVMFLAGS: jvmFlags },
     })
     const { ensemble } = config
     assert.equal(ensemble?.listensOnAllIps, true)

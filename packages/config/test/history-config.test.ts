@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { resolveLines } from './config-fixture.ts'
+import { resolveLines, warningsOf } from './config-fixture.ts'
 
 function historyOf(text: string): unknown {
   return resolveLines(text).config.history
@@ -10,17 +10,17 @@ test('changes are retained for 7 days or 256 MiB by default', () => {
   assert.deepEqual(historyOf(''), {
     bytesMax: 256 << 20,
     ageMsMax: 7 * 24 * 3_600_000,
-    keepsDeletedValues: false,
   })
-  assert.deepEqual(
-    historyOf(
-      'quorate.history.maxAge=2\nquorate.history.maxSizeMb=1\nquorate.history.keepDeletedValues=true',
-    ),
-    {
-      bytesMax: 1 << 20,
-      ageMsMax: 2 * 3_600_000,
-      keepsDeletedValues: true,
-    },
+  assert.deepEqual(historyOf('quorate.history.maxAge=2\nquorate.history.maxSizeMb=1'), {
+    bytesMax: 1 << 20,
+    ageMsMax: 2 * 3_600_000,
+  })
+})
+
+test('a zoo.cfg with the removed key keepDeletedValues is accepted with a warning', () => {
+  assert.match(
+    warningsOf(resolveLines('quorate.history.keepDeletedValues=true')),
+    /^CONFIG_KEY_UNKNOWN .*keepDeletedValues is ignored\.$/,
   )
 })
 

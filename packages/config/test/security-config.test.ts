@@ -40,7 +40,7 @@ describe('a setting that demands or grants access', () => {
     assert.equal(resolved.config.superDigest, 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=')
     assert.match(warningsOf(resolved), /^CONFIG_APACHE_DIFFERS .*superDigest=<hidden> is in effect/)
     assert.match(
-      warningsOf(resolveLines('', { jvmFlags: '-Dzookeeper.skipACL="yes"' })),
+      warningsOf(resolveLines('', { environment: { JVMFLAGS: '-Dzookeeper.skipACL="yes"' } })),
       /does not remove the quotes/,
     )
     assert.equal(warningsOf(resolveLines(superDigest)), '')

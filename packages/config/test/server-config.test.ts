@@ -49,8 +49,10 @@ describe('resolveConfig', () => {
     const jvmFlags =
       '-Xmx1g -Dzookeeper.snapCount=10 "-Dzookeeper.globalOutstandingLimit=7" -Djute.maxbuffer=4096'
     const { config, notices } = resolve(`${base}snapCount=20\nenforceQuota=true\n`, {
-      jvmFlags,
-      serverJvmFlags: '-Djute.maxbuffer=2048 -Dzookeeper.skipACL=yes',
+      environment: {
+        JVMFLAGS: jvmFlags,
+        SERVER_JVMFLAGS: '-Djute.maxbuffer=2048 -Dzookeeper.skipACL=yes',
+      },
       flags: [{ name: 'enforceQuota', value: 'false', origin: '--set' }],
     })
     assert.equal(config.snapCount, 20)
@@ -88,7 +90,9 @@ describe('resolveConfig', () => {
   })
 
   it('reads hexadecimal numbers, which are common for jute.maxbuffer', () => {
-    const { config } = resolve(`${base}snapCount=0x20\n`, { jvmFlags: '-Djute.maxbuffer=0x9fffff' })
+    const { config } = resolve(`${base}snapCount=0x20\n`, {
+      environment: { JVMFLAGS: '-Djute.maxbuffer=0x9fffff' },
+    })
     assert.equal(config.juteMaxBuffer, 0x9f_ffff)
     assert.equal(config.snapCount, 32)
     assert.equal(resolve(`${base}snapCount=0x\n`).config.snapCount, 100_000)
@@ -149,7 +153,7 @@ describe('resolveConfig', () => {
   })
 
   it('names the variable that a bad value came from', () => {
-    const { notices } = resolve(base, { jvmFlags: '-Dzookeeper.snapCount=many' })
+    const { notices } = resolve(base, { environment: { JVMFLAGS: '-Dzookeeper.snapCount=many' } })
     assert.match(
       notices[0].message,
       /^JVMFLAGS: snapCount=many is not valid\. Using the default, 100000\./,
@@ -202,7 +206,10 @@ describe('resolveConfig', () => {
 
   it('refuses to start if it must enforce authentication that it cannot perform', () => {
     assert.throws(
-      () => resolve(base, { jvmFlags: '-Dzookeeper.sessionRequireClientSASLAuth=true' }),
+      () =>
+        resolve(base, {
+          environment: { JVMFLAGS: '-Dzookeeper.sessionRequireClientSASLAuth=true' },
+        }),
       {
         code: 'CONFIG_UNSUPPORTED',
       },
@@ -232,7 +239,7 @@ describe('resolveConfig', () => {
   })
 
   it('allows isro with read-only mode, which start scripts set as a bare property', () => {
-    const { config } = resolve(base, { jvmFlags: '-Dreadonlymode.enabled=true' })
+    const { config } = resolve(base, { environment: { JVMFLAGS: '-Dreadonlymode.enabled=true' } })
     assert.deepEqual(config.fourLetterWords, new Set(['isro', 'srvr']))
   })
 
@@ -245,7 +252,7 @@ describe('resolveConfig', () => {
   it('ignores properties that are for Java or for logging, and warns of those of no effect', () => {
     const jvmFlags =
       '-Djava.net.preferIPv4Stack=true -Dzookeeper.log.dir=/x -Dzookeeper.tickTime=1 -Dzookeeper.nonsense=1'
-    const { notices } = resolve(base, { jvmFlags })
+    const { notices } = resolve(base, { environment: { JVMFLAGS: jvmFlags } })
     assert.deepEqual(
       notices.map((notice) => notice.message),
       [

@@ -159,7 +159,6 @@ it('makes every marked key take effect', async (context) => {
       await set('3')
       await until(() => snapshotCount() === 3)
     },
-    'quorate.history.keepDeletedValues': (set) => set('true'),
     async 'quorate.history.maxSizeMb'(set) {
       await write(server, 30, 100_000)
       await until(async () => (await historyBytes(server)) > 2_000_000)

@@ -27,11 +27,7 @@ test(
     await earlier.server.stop()
 
     const { dataDir } = earlier
-    const { port } = await startStandalone(
-      t,
-      `quorate.history.keepDeletedValues=true\n${openHistory}`,
-      { dataDir },
-    )
+    const { port } = await startStandalone(t, openHistory, { dataDir })
     const address = `127.0.0.1:${port}`
     await using zk = new ZooKeeper(address)
     const sinceMs = Date.parse(await mark())

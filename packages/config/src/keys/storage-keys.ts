@@ -52,13 +52,6 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     doc: 'Lets clients without a verified login [read the past](../security/README.md#the-past-needs-a-login): histories, undo, ended sessions and changes from any cursor. Cursors are then not signed. Use the same value on every member. `quorate ensemble` and the test kit set it.',
   },
   {
-    name: 'quorate.history.keepDeletedValues',
-    isReloadable: true,
-    kind: onOff,
-    default: 'false',
-    doc: 'Has no effect: [`quorate undo`](backup.md#undo) and `quorate history` find deleted values without it.',
-  },
-  {
     name: 'quorate.backup.dir',
     isReloadable: true,
     kind: text('a directory or an s3:// URL'),

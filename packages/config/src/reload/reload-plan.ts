@@ -40,7 +40,7 @@ export function planReload(
 ): ConfigChanges & { readonly state: ConfigState } {
   const warnings = newWarnings(running, read)
   // A replica creates its change journal, or does not, when it starts.
-  const togglesHistory = !running.live.history?.bytesMax !== !read.live.history?.bytesMax
+  const togglesHistory = !running.live.history.bytesMax !== !read.live.history.bytesMax
   const applies = (name: string): boolean =>
     findKey(name)?.isReloadable === true && !(togglesHistory && name.startsWith('quorate.history.'))
   const assignmentByName = new Map([

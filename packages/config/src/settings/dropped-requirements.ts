@@ -22,6 +22,7 @@ import type { Settings } from './settings.ts'
 export interface Demands {
   readonly unevaluated: readonly UnevaluatedOption[]
   readonly properties: readonly SystemProperty[]
+  readonly discarded: readonly SystemProperty[]
   readonly entries: readonly CfgEntry[]
   readonly fileName: string
 }
@@ -48,6 +49,13 @@ export function checkRequirements(settings: Settings, demands: Demands, features
     problems.add(
       `${describeSource(source)}: Quorate cannot tell whether or how this line sets -D${name}, because it runs no commands and evaluates no conditions. The server would be less protected without that setting. Set ${key.name} in zoo.cfg, or assign the option literally and unconditionally.`,
     )
+  }
+  for (const { name, value, origin } of demands.discarded) {
+    const key = findKeyOfProperty(name)
+    if (key?.acts !== true) continue
+    const message = `${origin}: -D${shownName(name)} is ignored, because an environment file replaces ${origin}. Start the value in that file with $${origin}, or move the setting to zoo.cfg.`
+    if (isDropped(key, value)) problems.add(message)
+    else settings.warn('CONFIG_SOURCE_SKIPPED', message)
   }
   for (const { name, value, origin } of demands.properties) {
     const key = findKeyOfProperty(name)?.acts === true ? undefined : meantSwitch(name)

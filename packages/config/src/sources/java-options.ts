@@ -4,6 +4,7 @@ import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import { ConfigError, type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import {
   type OptionWord,
+  parseJvmFlags,
   propertyOf,
   splitArgumentFile,
   splitOptions,
@@ -28,6 +29,8 @@ export interface FoundProperty extends SystemProperty {
 export interface JavaOptions {
   /** In ascending order of precedence. */
   readonly properties: readonly FoundProperty[]
+  /** Those in JVMFLAGS or SERVER_JVMFLAGS of the process that are lost because an environment file replaces the variable. */
+  readonly discarded: readonly SystemProperty[]
   readonly unevaluated: readonly UnevaluatedOption[]
   readonly notices: readonly ConfigNotice<LogCode>[]
 }
@@ -85,6 +88,11 @@ export function findJavaOptions(
   const monitoring = monitoringNotices([...conditionalOptions(files), ...finder.options], variables)
   return {
     properties,
+    discarded: directVariables
+      .flatMap((variable) => parseJvmFlags(environment[variable] ?? '', variable))
+      .filter(
+        ({ name, value }) => !properties.some((it) => it.name === name && it.value === value),
+      ),
     unevaluated: files.unevaluated,
     notices: [...files.notices, ...finder.notices, ...imageNotices(environment), ...monitoring],
   }
@@ -132,11 +140,10 @@ class PropertyFinder {
   }
 
   find(): readonly FoundProperty[] {
-    const found = optionVariables.flatMap((variable) => [
+    return optionVariables.flatMap((variable) => [
       ...(variable === 'SERVER_JVMFLAGS' ? this.#autocreate() : []),
       ...this.#propertiesOf(variable),
     ])
-    return [...found, ...this.#overriddenDirectProperties(found)]
   }
 
   /** zkServer.sh turns this variable into a property. */
@@ -145,22 +152,6 @@ class PropertyFinder {
     if ((this.#files.variables.get(origin) ?? '') === '') return []
     const name = 'zookeeper.datadir.autocreate'
     return [{ name, value: 'false', origin, isDirect: false, apacheIgnores: undefined }]
-  }
-
-  /**
-   * Compatibility: a property in JVMFLAGS or SERVER_JVMFLAGS of the process stays in effect, with a warning, when an environment file
-   * or _JAVA_OPTIONS replaces it. Quorate 0.1.0 read only these two variables, and an upgrade must not change what they set.
-   */
-  #overriddenDirectProperties(found: readonly FoundProperty[]): readonly FoundProperty[] {
-    const direct = directVariables.flatMap((variable) =>
-      splitOptions(this.#environment[variable] ?? '').flatMap(
-        ({ text }) => propertyOf(text, variable) ?? [],
-      ),
-    )
-    const apacheIgnores = `an environment file or a later option replaces it`
-    return [...new Map(direct.map((property) => [property.name, property])).values()]
-      .filter(({ name, value }) => found.findLast((other) => other.name === name)?.value !== value)
-      .map((property) => ({ ...property, isDirect: true, apacheIgnores }))
   }
 
   #propertiesOf(variable: OptionVariable): readonly FoundProperty[] {

@@ -13,15 +13,8 @@ export interface StorageConfig {
 export interface StorageSettings {
   /** `quorate.storage` and `quorate.storage.cacheMb`. Absent: the tree is kept in memory. */
   readonly storage?: StorageConfig | undefined
-  /** The `quorate.history` keys. Absent: their defaults. */
-  readonly history?:
-    | {
-        readonly bytesMax: number
-        readonly ageMsMax: number
-        /** @deprecated It has no effect. */
-        readonly keepsDeletedValues?: boolean
-      }
-    | undefined
+  /** The `quorate.history` keys. */
+  readonly history: { readonly bytesMax: number; readonly ageMsMax: number }
   readonly snapCount: number
   readonly snapSizeLimitBytes: number
   readonly preAllocBytes: number
@@ -38,10 +31,8 @@ export interface StorageSettings {
   readonly isPurgeRequested?: boolean
   readonly snapRetainCount: number
   readonly digestEnabled: boolean
-  /** @deprecated Use `snapshotCompression`. True for `gz` only. */
-  readonly compressesSnapshots: boolean
-  /** `snapshot.compression.method`. If absent, `compressesSnapshots` decides. */
-  readonly snapshotCompression?: 'none' | 'gz' | 'snappy'
+  /** `snapshot.compression.method` */
+  readonly snapshotCompression: 'none' | 'gz' | 'snappy'
   /** `serializeLastProcessedZxid.enabled` */
   readonly snapshotsHaveLastZxid: boolean
   /** `snapshot.trust.empty` */
@@ -89,8 +80,7 @@ export function storageOf(
     forceSync,
     isLogDirect: settings.switch('quorate.directLog'),
     digestEnabled: settings.switch('digest.enabled'),
-    compressesSnapshots: compression === 'gz',
-    snapshotCompression: compression === '' ? ('none' as const) : compression,
+    snapshotCompression: compression === '' ? 'none' : compression,
     snapshotsHaveLastZxid: settings.switch('serializeLastProcessedZxid.enabled'),
     trustsEmptySnapshot: settings.switch('snapshot.trust.empty'),
   }
@@ -107,8 +97,7 @@ function historyOf(settings: Settings): StorageSettings['history'] {
       'quorate.history.maxAge',
       'at least 1s, for example 7d. To retain no changes, set quorate.history.maxSizeMb=0.',
     )
-  const keepsDeletedValues = settings.switch('quorate.history.keepDeletedValues')
-  return { bytesMax, ageMsMax, keepsDeletedValues }
+  return { bytesMax, ageMsMax }
 }
 
 function treeStorageOf(settings: Settings): StorageConfig {

@@ -64,7 +64,7 @@ it('keeps the precedence of flags and properties, and warns of an overridden lin
   const flags = [{ name: 'quorate.logLevel', value: 'warn', origin: '--log-level' }]
   const { applied, warnings } = plan('maxCnxns=5', 'quorate.logLevel=debug', {
     flags,
-    jvmFlags: '-Dzookeeper.maxCnxns=9',
+    environment: { JVMFLAGS: '-Dzookeeper.maxCnxns=9' },
   })
   assert.equal(text(applied), 'maxCnxns 5 9')
   assert.match(warnings.join(), /^--log-level.* overrides debug/)

@@ -168,7 +168,10 @@ describe('a security switch', () => {
       }),
     )
     assert.deepEqual(accepted, [])
-    assert.throws(() => resolveLines(jaas, { jvmFlags: property }), /Expected true or false/)
+    assert.throws(
+      () => resolveLines(jaas, { environment: { JVMFLAGS: property } }),
+      /Expected true or false/,
+    )
   })
 
   it('may be decorated', () => {
@@ -182,7 +185,10 @@ describe('a security switch', () => {
     for (const name of ['sessionRequireClientSaslAuth', 'sessionRequiresClientSASLAuth', property])
       assert.throws(() => resolveLines(`${name}=true`), refusal('/c/zoo.cfg line 3'))
     const jvmFlags = '-DsessionRequireClientSASLAuth=true'
-    assert.throws(() => resolveLines('', { jvmFlags }), refusal('JVMFLAGS'))
+    assert.throws(
+      () => resolveLines('', { environment: { JVMFLAGS: jvmFlags } }),
+      refusal('JVMFLAGS'),
+    )
     assert.throws(() => resolve('ssl.clientHostnameVerfication=true'), /seems to demand/)
   })
 

@@ -157,16 +157,26 @@ describe('environment files', () => {
     assert.equal(withScript(`${blocks}\nJVMFLAGS=${flag(7)}`).count, 7)
   })
 
-  it('do not change what JVMFLAGS of the process sets, and the warning says that Apache ZooKeeper differs', () => {
-    for (const script of [
-      `JVMFLAGS=${flag(5)}`,
-      `JVMFLAGS="$JVMFLAGS ${flag(5)}"`,
-      'JVMFLAGS=-Xmx1g',
-    ]) {
-      const { count, warnings } = withScript(script, { JVMFLAGS: flag(7) })
-      assert.equal(count, 7)
-      assert.match(warnings, /CONFIG_APACHE_DIFFERS JVMFLAGS: snapCount=7 is in effect/)
-    }
+  it('may extend JVMFLAGS of the process', () => {
+    const script = `JVMFLAGS="$JVMFLAGS ${flag(5)}"`
+    assert.equal(withScript(script, { JVMFLAGS: flag(7) }).count, 5)
+  })
+
+  it('may replace JVMFLAGS of the process, with a warning for each setting that is lost', () => {
+    const { count, warnings } = withScript(`JVMFLAGS=${flag(5)}`, { JVMFLAGS: flag(7) })
+    assert.equal(count, 5)
+    assert.match(
+      warnings,
+      /^CONFIG_SOURCE_SKIPPED JVMFLAGS: -Dzookeeper.snapCount is ignored.* with \$JVMFLAGS,/,
+    )
+  })
+
+  it('prevent the start if they discard a protection in JVMFLAGS of the process', () => {
+    const JVMFLAGS = '-Dzookeeper.audit.enable=true'
+    assert.throws(() => withScript('JVMFLAGS=-Xmx1g', { JVMFLAGS }), {
+      code: 'CONFIG_UNSUPPORTED',
+      message: /audit.enable is ignored, because an environment file replaces JVMFLAGS/,
+    })
   })
 
   it('of any content give printable properties and never throw', () => {

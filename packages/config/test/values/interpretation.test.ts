@@ -10,7 +10,7 @@ type Row = readonly [line: string, field: keyof ServerConfig, expected: unknown]
 function check(rows: readonly Row[], warning: RegExp): void {
   for (const [line, field, expected] of rows) {
     const resolved = line.startsWith('-D')
-      ? resolveLines('', { jvmFlags: line })
+      ? resolveLines('', { environment: { JVMFLAGS: line } })
       : resolveLines(line)
     assert.equal(resolved.config[field], expected, line)
     assert.match(warningsOf(resolved), warning, line)
@@ -52,7 +52,7 @@ describe('a value that Apache ZooKeeper starts with', () => {
       if (property === undefined || guarded.test(name) || isSecuritySwitch(key)) continue
       for (const value of ['', 'x', '-7', '99999999999999999999']) {
         const { config } = resolveLines(`initLimit=5\nsyncLimit=2\n${members}`, {
-          jvmFlags: `-D${property.replace('*', 'x')}=${value}`,
+          environment: { JVMFLAGS: `-D${property.replace('*', 'x')}=${value}` },
           files: { '/d/myid': '1' },
         })
         assert.equal(config.ensemble?.serverId, 1, `${name}=${value}`)
@@ -110,13 +110,17 @@ describe('a value that Apache ZooKeeper reads differently', () => {
 
   it('overrides a property with a warning that says which value Apache ZooKeeper uses', () => {
     const jvmFlags = '-Djute.maxbuffer=8000000'
-    const resolved = resolveLines('jute.maxbuffer=4096', { jvmFlags })
+    const resolved = resolveLines('jute.maxbuffer=4096', { environment: { JVMFLAGS: jvmFlags } })
     assert.equal(resolved.config.juteMaxBuffer, 4_096)
     assert.match(
       warningsOf(resolved),
       /overrides 8000000 from JVMFLAGS\. Apache ZooKeeper would use/,
     )
-    assert.equal(resolveLines('jute.maxbuffer=8M', { jvmFlags }).config.juteMaxBuffer, 8_000_000)
+    assert.equal(
+      resolveLines('jute.maxbuffer=8M', { environment: { JVMFLAGS: jvmFlags } }).config
+        .juteMaxBuffer,
+      8_000_000,
+    )
   })
 })
 
@@ -167,7 +171,9 @@ describe('a misspelling', () => {
       ['-Dzookeper.skipACL=yes', 'zookeeper.skipACL'],
     ] as const) {
       assert.ok(
-        warningsOf(resolveLines('', { jvmFlags: flag })).endsWith(`Did you mean -D${meant}?`),
+        warningsOf(resolveLines('', { environment: { JVMFLAGS: flag } })).endsWith(
+          `Did you mean -D${meant}?`,
+        ),
         flag,
       )
     }

@@ -134,6 +134,6 @@ export class SnapshotManager {
 export function compressionOptions(
   config: ServerConfig,
 ): Partial<Pick<SnapshotWriterOptions, 'gzip' | 'snappy'>> {
-  if (config.compressesSnapshots) return { gzip: newGzipCompressor() }
+  if (config.snapshotCompression === 'gz') return { gzip: newGzipCompressor() }
   return config.snapshotCompression === 'snappy' ? { snappy: snappyStreamCompressor(compress) } : {}
 }

@@ -20,7 +20,7 @@ const section = (name: string) => `${name} { M required user_super="old" user_bo
 async function open(lines: string, jaas: string | Buffer, location: string | null = path) {
   writeFileSync(path, jaas)
   const flag = location === null ? '' : `-Djava.security.auth.login.config=${location}`
-  const { config } = resolveLines(lines, { jvmFlags: `-Dbob=secret ${flag}` })
+  const { config } = resolveLines(lines, { environment: { JVMFLAGS: `-Dbob=secret ${flag}` } })
   const messages: string[] = []
   const security = await openSecurity(config, { write: ({ message }) => messages.push(message) })
   security.close()

@@ -342,5 +342,5 @@ export class SpaceManager {
 }
 
 function compressesSnapshots(config: ServerConfig): boolean {
-  return config.compressesSnapshots || config.snapshotCompression === 'snappy'
+  return config.snapshotCompression !== 'none'
 }
