@@ -105,7 +105,7 @@ export class ClientInput {
       if (this.#isUnparkable(connection)) {
         const request = connection.flow.unpark()
         this.#cold?.release(connection)
-        this.#router.routeParked(connection, request, 0, request.length)
+        this.#router.dispatch(connection, request, 0, request.length)
       }
       this.#resumeReading(connection)
     }

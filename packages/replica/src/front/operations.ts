@@ -25,7 +25,27 @@ export type GrantRule =
   | 'ensemble'
   | 'none'
 
+/**
+ * The handler to which a replica's `RequestRouter` passes a request:
+ *
+ * - `read` answers it on this server, in order. It also refuses the requests of an unknown type.
+ * - `write` submits it to the server's `Authority`, which has it ordered by the leader.
+ * - `auth` and `sasl` change the connection's identities on arrival.
+ * - Each of the others serves an extension that needs a step of its own, such as waiting for an index or for the leader.
+ */
+type Handler =
+  | 'read'
+  | 'write'
+  | 'auth'
+  | 'sasl'
+  | 'childrenPage'
+  | 'linearizableRead'
+  | 'outcomes'
+  | 'deleteSubtree'
+  | 'history'
+
 export interface Operation {
+  readonly handler: Handler
   readonly grant: GrantRule
   /** Its record begins with its only path, on which a read needs at most `read` and a write at most `write`. */
   readonly isPathFirst: boolean
@@ -59,6 +79,7 @@ export interface Operation {
 type Row = Partial<Operation> & Pick<Operation, 'grant'>
 
 const unknown: Operation = {
+  handler: 'read',
   grant: 'none',
   isPathFirst: false,
   isWrite: false,
@@ -75,7 +96,8 @@ const unknown: Operation = {
   route: 'root',
   audit: undefined,
 }
-const write: Row = { grant: 'write', isWrite: true, paths: 'write', use: 'write', route: 'owner' }
+const ordered: Row = { handler: 'write', grant: 'none', isWrite: true }
+const write: Row = { ...ordered, grant: 'write', paths: 'write', use: 'write', route: 'owner' }
 const onPath: Row = { grant: 'read', isRead: true, paths: 'first', route: 'owner' }
 const read: Row = { ...onPath, isDataRead: true, use: 'read' }
 const list: Row = { ...read, paths: 'read', use: 'list' }
@@ -92,9 +114,9 @@ const rows: Readonly<Record<OpName, Row>> = {
   setData: { ...write, audit: 'setData' },
   setACL: { ...write, audit: 'setAcl' },
   multi: { ...write, grant: 'each', audit: 'multiOperation', paths: 'multi' },
-  sync: { grant: 'none', isWrite: true, paths: 'first', route: 'owner' },
-  reconfig: { grant: 'ensemble', isWrite: true, audit: 'reconfig', isSince35: true },
-  closeSession: { grant: 'none', isWrite: true },
+  sync: { ...ordered, paths: 'first', route: 'owner' },
+  reconfig: { ...ordered, grant: 'ensemble', audit: 'reconfig', isSince35: true },
+  closeSession: ordered,
 
   exists: { ...read, grant: 'probe', paths: 'read' },
   getData: { ...read, paths: 'read', use: 'data' },
@@ -112,8 +134,8 @@ const rows: Readonly<Record<OpName, Row>> = {
   setWatches: { ...upkeep, isRead: true, paths: 'watches', use: 'read' },
   setWatches2: { ...upkeep, isRead: true, paths: 'watches', use: 'read' },
   ping: { ...upkeep, grant: 'none', isRead: true },
-  auth: { grant: 'none', isUpkeep: true },
-  sasl: { grant: 'none', isUpkeep: true },
+  auth: { handler: 'auth', grant: 'none', isUpkeep: true },
+  sasl: { handler: 'sasl', grant: 'none', isUpkeep: true },
 
   filteredList: { ...list, isKeeper: true },
   listWithData: { ...list, isKeeper: true },
@@ -124,20 +146,20 @@ const rows: Readonly<Record<OpName, Row>> = {
   removeRecursive: { ...write, grant: 'subtree', isKeeper: true, audit: 'delete' },
   tryRemove: { ...write, isKeeper: true, audit: 'delete' },
 
-  linearizableRead: { grant: 'each', capability: Capability.linearizableReads },
-  outcomes: { ...upkeep, capability: Capability.outcomes },
+  linearizableRead: { handler: 'linearizableRead', grant: 'each', capability: Capability.linearizableReads },
+  outcomes: { ...upkeep, handler: 'outcomes', capability: Capability.outcomes },
   getNodeType: { ...onPath, use: 'read', capability: Capability.nodeTypes },
-  getChildrenPage: { ...read, scansStore: true, capability: Capability.childPages },
-  deleteSubtree: { ...long, grant: 'subtree', paths: 'first', use: 'read', scansStore: true, capability: Capability.subtreeDeletes },
-  getHistory: { ...long, paths: 'first', use: 'data', capability: Capability.changes },
-  getSubtreeHistory: { ...long, paths: 'first', capability: Capability.subtreeHistory },
-  forgetHistory: { ...long, grant: 'subtree', paths: 'first', capability: Capability.forgetting },
+  getChildrenPage: { ...read, handler: 'childrenPage', scansStore: true, capability: Capability.childPages },
+  deleteSubtree: { ...long, handler: 'deleteSubtree', grant: 'subtree', paths: 'first', use: 'read', scansStore: true, capability: Capability.subtreeDeletes },
+  getHistory: { ...long, handler: 'history', paths: 'first', use: 'data', capability: Capability.changes },
+  getSubtreeHistory: { ...long, handler: 'history', paths: 'first', capability: Capability.subtreeHistory },
+  forgetHistory: { ...long, handler: 'history', grant: 'subtree', paths: 'first', capability: Capability.forgetting },
   readChanges: { grant: 'read', paths: 'second', route: 'gateway', capability: Capability.changes },
   partitionAdmin: { grant: 'ensemble', route: 'gateway' },
 
-  // These are not requests of their own.
-  check: { grant: 'probe', paths: 'write', use: 'write' },
-  deleteContainer: { grant: 'none', audit: 'delete' },
+  // These are not requests of their own. A read-only server refuses the first two as writes, and other servers as unknown.
+  check: { handler: 'write', grant: 'probe', paths: 'write', use: 'write' },
+  deleteContainer: { handler: 'write', grant: 'none', audit: 'delete' },
   createSession: { grant: 'none' },
   notification: { grant: 'none' },
   partition: { grant: 'none' },

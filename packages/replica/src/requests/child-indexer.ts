@@ -35,10 +35,8 @@ export class ChildIndexer {
     this.#host = host
   }
 
-  /** @returns whether the caller must park the request in this frame */
+  /** @returns whether the caller must park the request in this frame, a getChildrenPage or a linearizable read */
   delays(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
-    const type = readInt32(bytes, start + 4)
-    if (type !== OpCode.getChildrenPage && type !== OpCode.linearizableRead) return false
     if (!this.#index(connection, bytes, start, end)) this.#waiting.add(connection)
     if (this.#budget.names < sliceNames) this.#host.requestTurnEnd()
     return this.isWaiting(connection)

@@ -1,6 +1,9 @@
 /**
- * Dispatches a connection's requests in order, as reads, writes, syncs or authentication. A request that must not overtake a write of the
- * same connection is deferred until that write is answered.
+ * Passes each admitted request of a connection to the handler that the table of operations names for its type.
+ *
+ * A request can wait in two ways. A *deferred* request must not overtake a write of the same connection, so it is answered after that
+ * write, while the connection's later requests are still handled. A *parked* request cannot be handled yet, and stops the connection's
+ * input until it is dispatched again.
  */
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode, Xid } from '@quorate/protocol/client/op-code'
@@ -12,7 +15,7 @@ import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LoginDelays } from '../access/login-delays.ts'
 import type { Logins } from '../access/logins.ts'
 import type { Auditor } from '../audit/auditor.ts'
-import { asksHistory, type ChangeRequests } from '../change-streams/serving/change-requests.ts'
+import type { ChangeRequests } from '../change-streams/serving/change-requests.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import { authenticate, isAuthenticatedEnough } from '../connection/authentication.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -22,6 +25,7 @@ import type { UnansweredRequest, UnansweredRequests } from '../hold/unanswered-r
 import { unlessMalformed } from '../malformed-record.ts'
 import { answerAuth, answerSasl, type AuthReplyHost } from './auth-replies.ts'
 import type { ChildIndexer } from './child-indexer.ts'
+import { LinearizableReads } from './linearizable-reads.ts'
 import type { OutcomeHandler } from './outcome-handler.ts'
 import type { ReadHandler } from './read-handler.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -56,6 +60,7 @@ export class RequestRouter {
   readonly #reads: ReadHandler
   readonly #outcomes: OutcomeHandler
   readonly #sasl: SaslHandler
+  readonly #linearizableReads: LinearizableReads
   readonly #order: ReplyOrder
   readonly #options: ReplicaOptions
   readonly #throttledOpWaitMs: number
@@ -94,9 +99,13 @@ export class RequestRouter {
       platform,
       lengthMax: 2 * juteMaxBuffer,
     })
+    this.#linearizableReads = new LinearizableReads({ ...parts, reader: this.#reader })
   }
 
-  /** Routes a complete frame, without its length prefix, from a connection that has a session. */
+  /**
+   * Takes a complete frame, without its length prefix, from a connection that has a session. A plain read is answered at once if nothing
+   * can delay it. A long request, or one whose nodes must be read from the store, is parked. Any other is dispatched.
+   */
   route(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (connection.flow.phase === 'refused') return
     if (
@@ -108,39 +117,34 @@ export class RequestRouter {
     const isCold = this.#cold !== undefined && this.#cold.hold(connection, bytes, start, end)
     const { isLong } = operationIn(bytes, start, end)
     if (isLong || isCold) connection.flow.park(bytes.slice(start, end), isLong ? 'idle' : 'store')
-    else this.routeParked(connection, bytes, start, end)
+    else this.dispatch(connection, bytes, start, end)
   }
 
-  /** Routes a request that had to wait and may now proceed, or that did not need to wait. */
-  routeParked(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
+  /**
+   * Passes a request to the handler that its row in the table of operations names. A handler may park the request, which then comes here
+   * again when {@link isWaitOver}.
+   */
+  dispatch(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     const type = readInt32(bytes, start + 4)
-    if (type === OpCode.auth) this.#authenticate(connection, bytes, start, end)
-    else if (this.#host.authority.takes(type) && !this.#reads.keeper.hides(type)) {
-      if (this.#isOverdue(type, connection.requestedAtMs) || refusalOf(connection) !== undefined)
-        this.#answerInTurn(connection, bytes, start)
-      else if (this.#mustWait(connection, type))
-        connection.flow.park(bytes.slice(start, end), 'replies')
-      else this.#write(connection, type, bytes, start, end)
-    } else if (type === OpCode.sasl) {
-      this.#evaluateSasl(connection, bytes, start, end)
-    } else if (this.#host.childIndexer.delays(connection, bytes, start, end)) {
-      connection.flow.park(bytes.slice(start, end), 'index')
-    } else if (isExtension(type) && connection.replyAccount.delaysWrite(this.#options)) {
-      connection.flow.park(bytes.slice(start, end), 'replies')
-    } else if (type === OpCode.linearizableRead && isAnnounced(connection, type)) {
-      this.#readLinearizably(connection, bytes.slice(start, end))
-    } else if (type === OpCode.outcomes && isAnnounced(connection, type)) {
-      this.#askOutcomes(connection, bytes, start, end)
-    } else if (type === OpCode.deleteSubtree && isAnnounced(connection, type)) {
-      this.#deleteSubtree(connection, bytes, start, end)
-    } else if (asksHistory(type) && this.#delaysHistory(connection, bytes, start, end)) {
-      connection.flow.park(bytes.slice(start, end), 'history')
-    } else if (!connection.requests.hasInFlight) {
-      this.#answer(connection, bytes, start, end, connection.requestedAtMs)
-    } else {
-      const reader = this.#reader.reset(bytes, start + 8, end)
-      const answerBytes = this.#reads.estimates.bytesOf(type, reader)
-      this.#defer(connection, bytes.slice(start, end), { answerBytes })
+    switch (operationOf(type).handler) {
+      case 'read':
+        return this.#answerOrDefer(connection, bytes, start, end)
+      case 'write':
+        return this.#handleWrite(connection, bytes, start, end)
+      case 'auth':
+        return this.#authenticate(connection, bytes, start, end)
+      case 'sasl':
+        return this.#evaluateSasl(connection, bytes, start, end)
+      case 'childrenPage':
+        return this.#handleChildrenPage(connection, bytes, start, end)
+      case 'linearizableRead':
+        return this.#handleLinearizableRead(connection, bytes, start, end)
+      case 'outcomes':
+        return this.#handleOutcomes(connection, bytes, start, end)
+      case 'deleteSubtree':
+        return this.#handleDeleteSubtree(connection, bytes, start, end)
+      case 'history':
+        return this.#handleHistory(connection, bytes, start, end)
     }
   }
 
@@ -153,7 +157,7 @@ export class RequestRouter {
     else this.#answerOverLimit(connection, header, connection.requestedAtMs, refusal)
   }
 
-  /** Whether the connection's parked request may be routed again. Whatever its reason, it also waits for the earlier `replies`. */
+  /** Whether the connection's parked request may be dispatched again. Whatever its reason, it also waits for the earlier `replies`. */
   isWaitOver(connection: ClientConnection): boolean {
     const { flow, requests } = connection
     const reason = flow.parkReason
@@ -225,16 +229,92 @@ export class RequestRouter {
     this.#forgetDeferred(connection, count)
   }
 
-  #delaysHistory(
+  /**
+   * Answers a request on this server: at once, or after the earlier requests of its connection. The other handlers also pass on the
+   * requests that this server or this client does not support, and {@link #answer} refuses those in order.
+   */
+  #answerOrDefer(
     connection: ClientConnection,
     bytes: Uint8Array,
     start: number,
     end: number,
-  ): boolean {
-    if (this.#changes === undefined || !isAuthenticatedEnough(connection, this.#options))
-      return false
+  ): void {
+    if (!connection.requests.hasInFlight)
+      return this.#answer(connection, bytes, start, end, connection.requestedAtMs)
+    const reader = this.#reader.reset(bytes, start + 8, end)
+    const answerBytes = this.#reads.estimates.bytesOf(readInt32(bytes, start + 4), reader)
+    this.#defer(connection, bytes.slice(start, end), { answerBytes })
+  }
+
+  #handleWrite(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     const type = readInt32(bytes, start + 4)
-    return this.#changes.delaysHistory(connection, type, this.#reader.reset(bytes, start + 8, end))
+    if (!this.#host.authority.takes(type) || this.#reads.keeper.hides(type))
+      this.#answerOrDefer(connection, bytes, start, end)
+    else if (this.#isOverdue(type, connection.requestedAtMs) || refusalOf(connection) !== undefined)
+      this.#refuseWrite(connection, bytes, start)
+    else if (this.#mustWait(connection, type))
+      connection.flow.park(bytes.slice(start, end), 'replies')
+    else this.#write(connection, type, bytes, start, end)
+  }
+
+  #handleChildrenPage(
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    if (this.#host.childIndexer.delays(connection, bytes, start, end))
+      connection.flow.park(bytes.slice(start, end), 'index')
+    else this.#answerOrDefer(connection, bytes, start, end)
+  }
+
+  /** The read within may be a page of children. The request stays in flight like a write, so it also waits for space like one. */
+  #handleLinearizableRead(
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    if (this.#host.childIndexer.delays(connection, bytes, start, end))
+      connection.flow.park(bytes.slice(start, end), 'index')
+    else if (connection.replyAccount.delaysWrite(this.#options))
+      connection.flow.park(bytes.slice(start, end), 'replies')
+    else if (isAnnounced(connection, OpCode.linearizableRead))
+      this.#readLinearizably(connection, bytes.slice(start, end))
+    else this.#answerOrDefer(connection, bytes, start, end)
+  }
+
+  /** The request stays in flight like a write, so it also waits for space like one. */
+  #handleOutcomes(
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    if (connection.replyAccount.delaysWrite(this.#options))
+      connection.flow.park(bytes.slice(start, end), 'replies')
+    else if (isAnnounced(connection, OpCode.outcomes))
+      this.#askOutcomes(connection, bytes, start, end)
+    else this.#answerOrDefer(connection, bytes, start, end)
+  }
+
+  /** The request is parked while its reply is prepared, which may need values from files or from other members. */
+  #handleHistory(
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    const isPreparing =
+      this.#changes !== undefined &&
+      isAuthenticatedEnough(connection, this.#options) &&
+      this.#changes.delaysHistory(
+        connection,
+        readInt32(bytes, start + 4),
+        this.#reader.reset(bytes, start + 8, end),
+      )
+    if (isPreparing) connection.flow.park(bytes.slice(start, end), 'history')
+    else this.#answerOrDefer(connection, bytes, start, end)
   }
 
   #forgetDeferred(connection: ClientConnection, count: number): void {
@@ -283,7 +363,7 @@ export class RequestRouter {
       else {
         request.settled?.()
         connection.requests.withdraw(type, request.ordinal)
-        return this.#answerInTurn(connection, bytes, start)
+        return this.#refuseWrite(connection, bytes, start)
       }
     }
     if (isRemoval) keeper.removalSubmitted(connection)
@@ -313,53 +393,21 @@ export class RequestRouter {
     }
   }
 
-  /**
-   * The leader's confirmation is requested at once, even if earlier requests are in flight. The read is executed when it is next in order.
-   * A later write waits until then, as it does after a sync, so that the read cannot see it.
-   */
   #readLinearizably(connection: ClientConnection, bytes: Uint8Array): void {
     const xid = readInt32(bytes, 0)
     if (this.#refuseUnauthenticated(connection, xid)) return
-    const request = this.#ordered(connection, xid, OpCode.linearizableRead)
-    const answerBytes =
-      bytes.length < 12
-        ? 0
-        : this.#reads.estimates.bytesOf(
-            readInt32(bytes, 8),
-            this.#reader.reset(bytes, 12, bytes.length),
-          )
-    connection.replyAccount.reserve(answerBytes)
-    request.confirm = () =>
-      this.#host.authority.confirmRead(request, (err) =>
-        this.#order.ready(request, () => {
-          connection.replyAccount.release(answerBytes)
-          if (err === ErrorCode.Ok) this.#answerLinearizably(connection, xid, bytes)
-          else connection.reply(xid, this.#host.lastZxid, err)
-        }),
-      )
-    this.#unanswered?.add(request, bytes, 0, 0)
-    request.confirm()
-  }
-
-  #answerLinearizably(connection: ClientConnection, xid: number, bytes: Uint8Array): void {
-    const type = bytes.length < 12 ? undefined : readInt32(bytes, 8)
-    if (type === undefined) connection.reply(xid, this.#host.lastZxid, ErrorCode.MarshallingError)
-    else if (
-      this.#reads.keeper.hides(type) ||
-      !operationOf(type).isDataRead ||
-      !isAnnounced(connection, type)
-    )
-      connection.reply(xid, this.#host.lastZxid, ErrorCode.Unimplemented)
-    else this.#reads.answer(connection, xid, type, this.#reader.reset(bytes, 12, bytes.length))
+    this.#linearizableReads.begin(this.#ordered(connection, xid, OpCode.linearizableRead), bytes)
   }
 
   /** This request has waited until all earlier requests of its connection were answered, so the deletion is planned on their result. */
-  #deleteSubtree(
+  #handleDeleteSubtree(
     connection: ClientConnection,
     bytes: Uint8Array,
     start: number,
     end: number,
   ): void {
+    if (!isAnnounced(connection, OpCode.deleteSubtree))
+      return this.#answerOrDefer(connection, bytes, start, end)
     const xid = readInt32(bytes, start)
     if (this.#refuseUnauthenticated(connection, xid)) return
     const multi = this.#reads.subtrees.next(
@@ -368,7 +416,7 @@ export class RequestRouter {
       this.#reader.reset(bytes, start + 8, end),
     )
     const receivedAtMs = connection.requestedAtMs
-    if (multi !== undefined) this.routeParked(connection, multi, 0, multi.length)
+    if (multi !== undefined) this.dispatch(connection, multi, 0, multi.length)
     else this.#host.requestAnswered(connection, { type: OpCode.deleteSubtree, xid, receivedAtMs })
   }
 
@@ -388,7 +436,7 @@ export class RequestRouter {
    *
    * Compatibility: Apache ZooKeeper 3.8 logs an error transaction for a write that cannot be decoded. Quorate follows 3.9.
    */
-  #answerInTurn(connection: ClientConnection, bytes: Uint8Array, start: number): void {
+  #refuseWrite(connection: ClientConnection, bytes: Uint8Array, start: number): void {
     const header = bytes.slice(start, start + 8)
     if (!connection.requests.hasInFlight)
       this.#answer(connection, header, 0, 8, connection.requestedAtMs)
@@ -531,9 +579,4 @@ function refusalOf({ lane }: ClientConnection): number | undefined {
 function isPlainRead(type: number): boolean {
   const { paths, isKeeper } = operationOf(type)
   return paths === 'read' && !isKeeper
-}
-
-/** Whether the type is a Quorate extension that stays in flight like a write. */
-function isExtension(type: number): boolean {
-  return type === OpCode.linearizableRead || type === OpCode.outcomes
 }

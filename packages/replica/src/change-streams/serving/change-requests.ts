@@ -234,7 +234,7 @@ function asksChanges(connection: ClientConnection, type: number): boolean {
   return isAnnounced(connection, type) && connection.lane === undefined
 }
 
-export function asksHistory(type: number): boolean {
+function asksHistory(type: number): boolean {
   return type === OpCode.getHistory || type === OpCode.getSubtreeHistory
 }
 

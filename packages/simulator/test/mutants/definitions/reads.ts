@@ -126,10 +126,10 @@ export const readMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'replica/src/requests/request-router.ts',
-        original: `} else if (!connection.requests.hasInFlight) {
-      this.#answer(connection, bytes, start, end, connection.requestedAtMs)`,
-        replacement: `} else if (true) {
-      this.#answer(connection, bytes, start, end, connection.requestedAtMs)`,
+        original: `if (!connection.requests.hasInFlight)
+      return this.#answer(connection, bytes, start, end, connection.requestedAtMs)`,
+        replacement: `if (true)
+      return this.#answer(connection, bytes, start, end, connection.requestedAtMs)`,
       },
     ],
   },
