@@ -89,7 +89,7 @@ const allow = {
   testkit: ['protocol', 'tree', 'consensus', 'log', 'replica', 'config', 'security', 'server', 'admin', 'client'],
 }
 const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|partition|backup|simulator'
-// Only the factory and the deprecated exports may import from an engine's folder.
+// Only the factory may import from an engine's folder.
 const engines = ['standalone', 'zab', 'raft', 'paxos']
 const server = '^packages/server/src'
 // The server, the entry point of its threads, and the facade for the admin server.
@@ -144,7 +144,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^packages/[^/]+/src',
-        pathNot: `^packages/consensus/src/(${engine}/|create-engine\\.ts|compat/)`,
+        pathNot: `^packages/consensus/src/(${engine}/|create-engine\\.ts)`,
       },
       to: { path: `^packages/consensus/src/${engine}/` },
     })),

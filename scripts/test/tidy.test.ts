@@ -128,8 +128,7 @@ test('every code in the log code table is emitted somewhere', () => {
   )
   assert.deepEqual(
     Object.keys(logCodes).filter((code) => !emitted.has(code)),
-    // Only earlier releases log these. They stay a part of the exported type.
-    ['SNAP_BEHIND'],
+    [],
   )
 })
 

@@ -411,11 +411,6 @@ export class ClientService
     return this.#connectionsBySession.get(session.id)?.isInputPaused === true
   }
 
-  /** @deprecated Use {@link isInputPaused}. */
-  isKeptFromReading(session: Session): boolean {
-    return this.isInputPaused(session)
-  }
-
   requestTurnEnd(): void {
     this.#ports.requestTurnEnd()
   }

@@ -40,8 +40,6 @@ export interface ReplicaOptions extends PreparerOptions {
   readonly maxSessionTimeoutMs: number
   /** How many ephemerals the sessions that expire together may own, counting four more for each session. Default: 500. */
   readonly expirySliceCost?: number | undefined
-  /** @deprecated Has no effect: every session ends in one transaction. */
-  readonly atomicEphemeralsMax?: number | undefined
   /** Above this many requests in flight, the server stops reading from connections that have any. */
   readonly globalOutstandingLimit: number
   /** Like globalOutstandingLimit, but in bytes. It covers requests in flight and replies that wait for earlier ones. */

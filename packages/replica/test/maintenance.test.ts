@@ -138,7 +138,7 @@ test('cleaning keeps to its rate', () => {
   const here = world({ containerMaxPerMinute: 60 })
   const client = here.connectedClient()
   for (let i = 0; i < 10; i++) ttlNode(client, `/t${i}`, 1)
-  const left = (): number => here.tree.ttlNodes.size
+  const left = (): number => here.tree.znodes.cleanableCount('ttl')
   for (let i = 0; i < 4; i++) here.advance(1_000)
   assert.ok(left() >= 5 && left() <= 7, `${left()} are left after four seconds`)
   for (let i = 0; i < 8; i++) here.advance(1_000)

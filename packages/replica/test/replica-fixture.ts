@@ -38,7 +38,7 @@ import type { ClientLink, ReplicaReport } from '../src/driver-port.ts'
 import { replicaDefaults, type ReplicaOptions } from '../src/replica-options.ts'
 import { lend } from '../../simulator/src/network/lend.ts'
 import { freshTree } from '../../tree/test/tree-fixture.ts'
-import { DriverHistory } from '../src/compat/driver-history.ts'
+import { FakeHistory } from './fake-history.ts'
 
 export interface Reply extends ReplyHeader {
   readonly body: Uint8Array
@@ -201,7 +201,7 @@ export class TestReplica implements ServerDriver, ClientWorld {
   wallMs = 1_700_000_000_000
   /** Completes the snapshot that is being written. */
   endSnapshot: (() => void) | undefined
-  readonly #history: DriverHistory
+  readonly #history: FakeHistory
   #timers: { readonly atMs: number; readonly run: () => void }[] = []
   #syncing: Zxid | undefined
   #isTurnEndWanted = false
@@ -213,7 +213,7 @@ export class TestReplica implements ServerDriver, ClientWorld {
     start: { replayedCount?: number; replayedBytes?: number; isDiskless?: boolean } = {},
   ) {
     this.tree = tree
-    this.#history = new DriverHistory(this, tree, start)
+    this.#history = new FakeHistory(this, tree, start)
     this.replica = new ServerReplica({
       options: { ...testOptions, ...options },
       driver: this,

@@ -161,7 +161,7 @@ test('closeSession is answered, deletes the ephemerals and closes the connection
   const reply = closeSession(client)
   assert.equal(reply.err, ErrorCode.Ok)
   assert.equal(client.isClosed, true)
-  assert.equal(world.tree.nodes.find(utf8Encode('/e'), 0, 2), -1)
+  assert.equal(world.tree.znodes.find(utf8Encode('/e'), 0, 2), -1)
 })
 
 test('ZOOKEEPER-2623: requests that no client may make are refused', () => {

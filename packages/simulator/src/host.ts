@@ -132,11 +132,6 @@ export class Host implements Gate {
     return undefined
   }
 
-  /** @deprecated Use {@link afterInput}. */
-  behindInput(what: string, run: () => void): Appointment | undefined {
-    return this.afterInput(what, run)
-  }
-
   /** Runs the callback at the end of the current event, unless the process has ended by then. */
   atEventEnd(what: string, run: () => void): void {
     const life = this.#life

@@ -39,8 +39,7 @@ import { Ensemble } from './server/ensemble.ts'
 import { createEnsembleMember, memberTiming } from './server/ensemble-member-factory.ts'
 import type { EnsembleOperator } from './server/ensemble-server.ts'
 import { EnsembleFleet, type Fleet, standaloneFleet } from './server/fleet.ts'
-import { createStandaloneDriver } from './server/standalone-driver.ts'
-import { type DriverFactory, StandaloneServer } from './server/standalone-server.ts'
+import { StandaloneServer } from './server/standalone-server.ts'
 import type { Addition } from './simulation-addition.ts'
 import type { SimulationResult, Violation } from './simulation-result.ts'
 import type { StorageChoice } from './store/storage-choice.ts'
@@ -106,7 +105,6 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly calmMs?: number
   /** Whether each server draws internal thresholds and settings of its own whenever it starts. Default true. */
   readonly variesServers?: boolean
-  readonly createDriver: DriverFactory
   readonly createMember: EnsembleOperator['createMember']
   readonly createCheckers: (options: SimulationOptions) => readonly Checker[]
   /** Creates the servers of a topology whose code is loaded on demand, as partitioning is. */
@@ -133,7 +131,6 @@ export const simulationDefaults: Omit<SimulationOptions, 'seed'> = {
   faultPauseMostMs: 800,
   livenessBoundMs: 10_000,
   variesServers: true,
-  createDriver: createStandaloneDriver,
   createMember: createEnsembleMember,
   createCheckers: standardCheckers,
   trace: undefined,
@@ -176,10 +173,9 @@ function hasKeeperApi({ seed, workload }: SimulationOptions): boolean {
   return workload === undefined ? seed % 7 === 0 : workload === 'keeper'
 }
 
-/** Two seeds in five have a separate `dataLogDir`. A substituted standalone driver knows only one directory. */
-function hasLogDirectory({ seed, variesServers, createDriver }: SimulationOptions): boolean {
-  const isPossible = variesServers === true && createDriver === createStandaloneDriver
-  return isPossible && new Prng(`seed ${seed}`).fork('log directory').chance(0.4)
+/** Two seeds in five have a separate `dataLogDir`. */
+function hasLogDirectory({ seed, variesServers }: SimulationOptions): boolean {
+  return variesServers === true && new Prng(`seed ${seed}`).fork('log directory').chance(0.4)
 }
 
 class Simulation extends Runner {
@@ -324,7 +320,7 @@ class Simulation extends Runner {
 
   #createFleet(consensus: ConsensusName): Fleet {
     const { world, network, turns } = this
-    const { createDriver, createMember, autopilot } = this.#options
+    const { createMember, autopilot } = this.#options
     const topology = this.#topology
     const options = {
       ...memberTiming,
@@ -340,7 +336,7 @@ class Simulation extends Runner {
     if (autopilot === true)
       return new AutopilotFleet(world, new AutopilotEnsemble({ world, network, turns }, options))
     return topology.isStandalone
-      ? standaloneFleet(new StandaloneServer('server1', { world, network, createDriver }))
+      ? standaloneFleet(new StandaloneServer('server1', { world, network }))
       : new EnsembleFleet(new Ensemble(world, network, options))
   }
 

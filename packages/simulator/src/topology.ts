@@ -14,9 +14,6 @@ export interface Topology {
 
 export type TopologyOptions = { readonly [K in keyof Topology]?: Topology[K] | undefined }
 
-/** @deprecated Use {@link TopologyOptions}. */
-export type TopologyWish = TopologyOptions
-
 /** Three voters is the most common size, and exposes the most bugs. */
 const voterCounts = [1, 3, 3, 3, 3, 5]
 const observerCounts = [0, 0, 1, 1, 2]

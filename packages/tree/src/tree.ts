@@ -17,7 +17,6 @@ import type { Platform } from '@quorate/protocol/platform/platform'
 import { txnDigestLength } from '@quorate/protocol/txn/txn-records'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { openAclId } from './acl/acl-table.ts'
-import { DeprecatedTreeMembers } from './compat/tree-members.ts'
 import type { OwnerKind } from './store/node-owner.ts'
 import { formatDigest } from './store/node-digest.ts'
 import { absent, IntField, LongField } from './store/node-store.ts'
@@ -77,7 +76,7 @@ export interface TreeOptions {
   }) => void
 }
 
-export class Tree extends DeprecatedTreeMembers {
+export class Tree {
   /** The znodes, for reads. */
   readonly znodes: NodeReader
   /** Undefined for a tree that is held in memory. */
@@ -98,7 +97,6 @@ export class Tree extends DeprecatedTreeMembers {
   #preparer: Preparer | undefined
 
   constructor(options: TreeOptions) {
-    super(() => this.#state)
     const { platform } = options
     this.#options = options
     this.storage = options.storage && new TreeStorage(options.storage, options, this.outcomes)
@@ -130,14 +128,6 @@ export class Tree extends DeprecatedTreeMembers {
   /** The paths that the transaction `bytes[start, end)` names, as views: what to prefetch before applying it. */
   static pathsOf(bytes: Uint8Array, start: number, end: number): Uint8Array[] {
     return txnPaths(bytes, start, end)
-  }
-
-  /**
-   * @deprecated No value is prefetched for a delete.
-   * @internal
-   */
-  get readsDeletedValues(): boolean {
-    return false
   }
 
   get lastZxid(): Zxid {

@@ -9,7 +9,7 @@ import { ByteSlab } from '../src/store/byte-slab.ts'
 import { absent, rootNode } from '../src/store/node-store.ts'
 import { TreeState } from '../src/store/tree-state.ts'
 import { PathWatches } from '../src/watches/path-watches.ts'
-import { freshTree } from './tree-fixture.ts'
+import { freshTree, nodeStoreOf } from './tree-fixture.ts'
 
 function violates(message: RegExp): object {
   return { code: 'INVARIANT_VIOLATED', message }
@@ -19,14 +19,14 @@ const path = utf8Encode('/a')
 const quotaPath = utf8Encode('/zookeeper/quota')
 
 test('a node with children cannot be removed from the store', () => {
-  const { nodes } = freshTree()
+  const nodes = nodeStoreOf(freshTree())
   const parent = nodes.findParent(quotaPath, 0, quotaPath.length)
   assert.throws(() => nodes.remove(parent), violates(/only a leaf/))
   assert.throws(() => nodes.remove(rootNode), violates(/only a leaf/))
 })
 
 test('a second node without a parent cannot be added', () => {
-  const { nodes } = freshTree()
+  const nodes = nodeStoreOf(freshTree())
   assert.throws(() => nodes.add(absent, path, 0, path.length), violates(/has a parent/))
 })
 
@@ -48,7 +48,7 @@ test('a second snapshot can be opened only after the first is closed', () => {
 test('a snapshot that has missed a node is not completed', () => {
   const tree = freshTree()
   const image = tree.openImage()
-  tree.nodes.remove(tree.nodes.find(quotaPath, 0, quotaPath.length))
+  nodeStoreOf(tree).remove(tree.znodes.find(quotaPath, 0, quotaPath.length))
   assert.throws(() => image.writeNext(new JuteWriter(1_024), Infinity), violates(/exactly once/))
 })
 

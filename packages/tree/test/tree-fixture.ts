@@ -24,6 +24,8 @@ import type { PreparerOptions, RequestContext } from '../src/prepare/request-con
 import type { NaiveContext, NaiveOp } from './naive-tree.ts'
 import { checkedTreeOptions, createTree, emptyCache, endTurn } from './test-storage.ts'
 import { people, sessions, type Step } from './tree-steps.ts'
+import { mock } from 'node:test'
+import { NodeStore, rootNode } from '../src/store/node-store.ts'
 
 /** A transaction that was prepared but not applied. */
 export interface Proposed {
@@ -248,4 +250,12 @@ export function take(leader: Leader, one: Step, zxid: number): void {
   else if (one.kind === 'deleteContainer') leader.prepareDeleteContainer(one.path, context)
   else if (one.kind === 'closeSession') leader.prepareCloseSession(context)
   else leader.prepareCreateSession(4_000, context)
+}
+
+/** The private records of a tree, for a test that needs a state which no short sequence of transactions produces. */
+export function nodeStoreOf(tree: Tree): NodeStore {
+  const { mock: spy } = mock.method(NodeStore.prototype, 'pathCopy')
+  tree.znodes.pathCopy(rootNode)
+  spy.restore()
+  return spy.calls[0].this as NodeStore
 }

@@ -90,8 +90,6 @@ export interface LeaderTerm extends ProposalSink {
   confirmLeadership(confirmed: () => void): void
   /** Like {@link confirmLeadership}, but it waits for no delivery, and so for no disk. A standalone server has no need of it. */
   confirmQuorum?(confirmed: () => void): void
-  /** @deprecated Never called or implemented. */
-  allowsSlicedEnds?(): boolean
   /** Answers {@link LeaderHost.syncAsked}. The answer follows everything committed so far. */
   answerSync(learner: Learner): void
   answerRevalidation(learner: Learner, session: SessionId, isValid: boolean): void

@@ -275,7 +275,6 @@ const table = {
   PROPOSAL_GAP: { area: 'roles', level: 'warn', meaning: 'A proposal does not directly follow the last logged transaction.', action: 'If it repeats, check the leader for missing log files.' },
   PROPOSAL_MISLABELLED: { area: 'roles', level: 'warn', meaning: 'A proposal and its transaction have different zxids.', action: 'If it repeats, report a bug with the logs of both servers.' },
   COMMIT_OUT_OF_ORDER: { area: 'roles', level: 'warn', meaning: 'A commit is not for the next outstanding proposal.', action: 'If it repeats, report a bug with the logs of both servers.' },
-  SNAP_BEHIND: { area: 'roles', level: 'warn', meaning: 'Only earlier releases log this: a server that is repairing its store refused a snapshot that ends before its own log.', action: 'If the ensemble is idle, write to any node so that the next attempt succeeds.' },
   SNAP_UNREADABLE: { area: 'roles', level: 'warn', meaning: 'The leader’s snapshot cannot be read.', action: 'If it repeats, check the leader’s log.' },
   HISTORY_FETCHED: { area: 'roles', level: 'warn', meaning: 'This server was elected, and has fetched missing transactions from a voter.' },
   HISTORY_FETCH_FAILED: { area: 'roles', level: 'warn', meaning: 'This server was elected, but could not fetch missing transactions from a voter.', action: 'If it repeats, check that voter’s log and the network.' },

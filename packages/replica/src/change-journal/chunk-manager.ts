@@ -139,10 +139,9 @@ export class ChunkManager {
 
   /** Adapts the size limit to the free disk space. */
   measureDisk(): void {
-    const { bytesMax, allowedBytes, freeBytes } = this.#parts.settings
-    if ((allowedBytes ?? freeBytes) === undefined || this.files === undefined) return
-    const share = allowedBytes?.() ?? (this.files.bytes + freeBytes!()) / 4
-    this.#bytesMax = Math.min(bytesMax, Math.max(share, limitedBytesMin))
+    const { bytesMax, allowedBytes } = this.#parts.settings
+    if (allowedBytes === undefined || this.files === undefined) return
+    this.#bytesMax = Math.min(bytesMax, Math.max(allowedBytes(), limitedBytesMin))
     if (this.#bytesMax === bytesMax) this.#isSpaceReported = false
   }
 

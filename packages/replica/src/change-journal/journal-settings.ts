@@ -6,8 +6,6 @@ export interface JournalSettings {
   readonly bytesMax: number
   /** Changes are removed at this age, or up to a sixteenth later. */
   readonly ageMsMax: number
-  /** @deprecated It has no effect. */
-  readonly keepsDeletedValues?: boolean
   /** The unit of writes and reads. */
   readonly chunkBytes: number
   /** The memory for sealed chunks. Without a disk, it bounds the retention. */
@@ -24,8 +22,6 @@ export interface JournalSettings {
   readonly disk?: Disk | undefined
   /** A lower limit than `bytesMax` while disk space is short. It is called at each tick. Default: none. */
   readonly allowedBytes?: (() => number) | undefined
-  /** @deprecated Use `allowedBytes`. The journal takes a quarter of this free space and its own size. */
-  readonly freeBytes?: (() => number) | undefined
   /** Default: whether the error's code is ENOSPC. */
   readonly isDiskFull?: ((error: Error) => boolean) | undefined
 }

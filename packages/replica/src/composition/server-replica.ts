@@ -53,7 +53,7 @@ export class ServerReplica {
   readonly inspection: ReplicaInspection
   /** It is unsupported, and may change in any release. */
   readonly unsaved: UnsavedMembers
-  protected readonly terms: TermHost
+  private readonly terms: TermHost
   readonly #deployment: Deployment
   readonly #reports: MemberReports | undefined
   readonly #preferred: PreferredLeader | undefined

@@ -17,9 +17,8 @@ import {
   noteWriter,
   type OpenNote,
 } from '../change-streams/peers/writer-notes.ts'
-import { DeprecatedConnectionMembers } from '../compat/connection-members.ts'
 import type { ClientLink } from '../driver-port.ts'
-import type { FrontHost } from '../front/front-connection.ts'
+import { FrontConnection, type FrontHost } from '../front/front-connection.ts'
 import type { LanePort } from '../group/lane-port.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import { OutstandingRequests } from './outstanding-requests.ts'
@@ -27,7 +26,8 @@ import type { Session } from '../sessions/session-tracker.ts'
 import type { WithheldEvents } from '../watches/withheld-events.ts'
 
 /** What a connection needs of the replica that it belongs to. */
-export type ConnectionHost = (FrontHost | { readonly front: FrontHost }) & {
+export interface ConnectionHost {
+  readonly front: FrontHost
   readonly nowMs: number
   readonly changeJournal?: ChangeJournal | undefined
   mayRead(aclId: number, identities: readonly Identity[]): boolean
@@ -35,7 +35,7 @@ export type ConnectionHost = (FrontHost | { readonly front: FrontHost }) & {
   eventHeld?(connection: ClientConnection): void
 }
 
-export class ClientConnection extends DeprecatedConnectionMembers implements Watcher {
+export class ClientConnection extends FrontConnection implements Watcher {
   /** The connection's sequence number on its host, starting at 1. */
   readonly ordinal: number
   /** Set only in a partitioned ensemble, for a client connection that a gateway relays to this group. */
@@ -62,7 +62,7 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
   #writerNote: OpenNote | undefined
 
   constructor(link: ClientLink, host: ConnectionHost, ordinal: number) {
-    super(link, 'front' in host ? host.front : host)
+    super(link, host.front)
     this.ordinal = ordinal
     this.lane = link.lane
     this.#host = host
@@ -72,12 +72,6 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
   /** Undefined until the handshake has succeeded. */
   get session(): Session | undefined {
     return this.#session
-  }
-
-  /** @deprecated Use {@link attachSession}. */
-  set session(session: Session | undefined) {
-    this.#session = session
-    if (session !== undefined && this.flow.phase === 'new') this.flow.serve()
   }
 
   get sessionId(): SessionId {
@@ -110,11 +104,6 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
 
   get isClosed(): boolean {
     return this.flow.isClosed
-  }
-
-  /** @deprecated Use {@link close}. */
-  set isClosed(isClosed: boolean) {
-    this.flow.overwrite({ isClosed })
   }
 
   get identities(): readonly Identity[] {

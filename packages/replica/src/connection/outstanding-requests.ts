@@ -144,22 +144,6 @@ export class OutstandingRequests {
     return this.#blocked
   }
 
-  /** Bypasses the checks. Only the deprecated setters of `ClientConnection` use it. */
-  overwrite(
-    change: Partial<
-      Pick<
-        OutstandingRequests,
-        'submittedCount' | 'answeredCount' | 'barrierCount' | 'deferredBytes' | 'blocked'
-      >
-    >,
-  ): void {
-    this.#submittedCount = change.submittedCount ?? this.#submittedCount
-    this.#answeredCount = change.answeredCount ?? this.#answeredCount
-    this.#barrierCount = change.barrierCount ?? this.#barrierCount
-    this.#deferredBytes = change.deferredBytes ?? this.#deferredBytes
-    this.#blocked = change.blocked ?? this.#blocked
-  }
-
   #leave(type: number): void {
     if (!isBarrier(type)) return
     assertInvariant(this.#barrierCount > 0, 'a barrier that ends was submitted as one')

@@ -221,19 +221,6 @@ export class FlowControl {
     this.#isClosed = true
   }
 
-  /** Bypasses the checks. Only the deprecated setters of `ClientConnection` use it. */
-  overwrite(
-    change: Partial<
-      Pick<FlowControl, 'phase' | 'parkedRequest' | 'isThrottled' | 'isBacklogged' | 'isClosed'>
-    >,
-  ): void {
-    this.#phase = change.phase ?? this.#phase
-    if ('parkedRequest' in change) this.#parkedRequest = change.parkedRequest
-    this.#isThrottled = change.isThrottled ?? this.#isThrottled
-    this.#isBacklogged = change.isBacklogged ?? this.#isBacklogged
-    this.#isClosed = change.isClosed ?? this.#isClosed
-  }
-
   #mayReadSocket(): boolean {
     if (this.isReading) return true
     if (this.#isBacklogged || this.#input.splitter.keptLength > earlyBytesMax) return false

@@ -29,10 +29,6 @@ export interface GroupLeader {
   propose(prepare: PrepareTxn): void
   /** Proposes a closeSession, which deletes the session's ephemerals. In the root group it also ends the session. */
   closeSession(id: SessionId): void
-  /** @deprecated Never called or implemented. */
-  isLarge?(id: SessionId): boolean
-  /** @deprecated Never called or implemented. */
-  deleteInSlices?(id: SessionId): boolean
 }
 
 export interface LeaderRules {

@@ -33,7 +33,6 @@ import type { Complete } from '@quorate/protocol/complete'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { Tree } from '@quorate/tree/tree'
-import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { SaveState, SnapshotSource } from './periodic-snapshots.ts'
 import type { Replayed } from './snapshot-schedule.ts'
@@ -56,10 +55,7 @@ import type { StoreStatus } from './stored/store-options.ts'
 import { StoredTreeManager } from './stored/stored-tree-manager.ts'
 import { type HistoryLoad, isTruncationImpossible, type TreeManager } from './tree-manager.ts'
 
-export class DiskHistory
-  extends DeprecatedHistoryMembers
-  implements Complete<MemberHistory>, Complete<SnapshotSource>
-{
+export class DiskHistory implements Complete<MemberHistory>, Complete<SnapshotSource> {
   readonly changeJournal: ChangeJournal | undefined
   /** It is unsupported, and may change in any release. */
   readonly upkeep: FileUpkeep
@@ -81,7 +77,6 @@ export class DiskHistory
   #isStateLost = false
 
   constructor(options: DiskHistoryOptions) {
-    super()
     const { disk, platform, dataDirectory, logDirectory } = options
     this.#options = options
     this.upkeep = new FileUpkeep(options, this, (error) => this.#fail(error))

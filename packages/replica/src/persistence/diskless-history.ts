@@ -20,7 +20,6 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { Tree } from '@quorate/tree/tree'
-import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { LineageTracker } from './damage/lineage-tracker.ts'
@@ -32,7 +31,7 @@ import { HistoryStateReceiver } from './history-state-receiver.ts'
 import type { MemberHistory } from './member-history.ts'
 import { SpoolInMemory } from './spool-in-memory.ts'
 
-export class DisklessHistory extends DeprecatedHistoryMembers implements MemberHistory {
+export class DisklessHistory implements MemberHistory {
   currentEpoch = 0
   acceptedEpoch = 0
   readonly changeJournal: ChangeJournal | undefined
@@ -48,7 +47,6 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
   #hasFailed = false
 
   constructor(options: DiskHistoryOptions) {
-    super()
     this.#options = options
     this.changeJournal = options.changeJournal
     this.#loads = new HistoryLoadPacer(options)

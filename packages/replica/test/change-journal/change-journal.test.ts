@@ -352,12 +352,9 @@ test('long previous values are read from a store only within a budget', () => {
   assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
 })
 
-test('the values of deleted nodes take the same budget, whatever the deprecated setting says', () => {
+test('a stored tree records the values of deleted nodes only up to a budget', () => {
   const machine = new StoredMachine()
-  const server = new JournalServer(
-    { keepsDeletedValues: true },
-    { ...machine.options(), disk: machine.disk },
-  )
+  const server = new JournalServer({}, { ...machine.options(), disk: machine.disk })
   const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
   const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
   server.test.history.close(() => server.start())
@@ -410,12 +407,12 @@ test('on a full disk the journal removes its files, keeps the newest changes, an
 })
 
 test('the journal shrinks as the free disk space does', () => {
-  let freeBytes = Infinity
-  const server = new JournalServer({ freeBytes: () => freeBytes, bytesMax: 8 << 20 })
+  let allowedBytes = Infinity
+  const server = new JournalServer({ allowedBytes: () => allowedBytes, bytesMax: 8 << 20 })
   server.commit(create('/a'), ...writes(30, 100_000))
   server.journal.ticked()
   assert.equal(server.journal.begin.zxid, 0)
-  freeBytes = 2 << 20
+  allowedBytes = 1.25 * 2 ** 20
   server.journal.ticked()
   assert.ok(server.journal.status().diskBytes < 1.4 * 2 ** 20)
   assert.deepEqual(server.codes, ['CHANGES_DROPPED'])

@@ -41,7 +41,7 @@ test('no request after a refused auth packet is executed', () => {
   world.completeSync()
   assert.deepEqual(client.takeErrors(), [ErrorCode.Ok, ErrorCode.AuthFailed])
   assert.equal(client.isClosed, true)
-  assert.equal(world.tree.nodes.find(utf8Encode('/b'), 0, 2), -1)
+  assert.equal(world.tree.znodes.find(utf8Encode('/b'), 0, 2), -1)
 })
 
 test('a failed multi that set many ACLs on one node is rolled back', () => {

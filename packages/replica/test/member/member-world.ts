@@ -5,7 +5,6 @@ import { zabDefaults } from '@quorate/consensus/zab/zab-ports'
 import { rethrow } from '@quorate/log/disk/steps'
 import type { ConnectRequest } from '@quorate/protocol/client/connect-records'
 import { purePlatform } from '@quorate/protocol/platform/platform'
-import type { EnsembleMemberOptions, MemberDriver } from '../../src/compat/ensemble-member.ts'
 import { ServerReplica } from '../../src/composition/server-replica.ts'
 import type { ReplicaReport } from '../../src/driver-port.ts'
 import type { StoreOptions } from '../../src/persistence/stored/store-options.ts'
@@ -23,7 +22,11 @@ import { lend } from '../../../simulator/src/network/lend.ts'
 import { Network } from '../../../simulator/src/network/network.ts'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { Scheduler } from '../../../simulator/src/scheduler.ts'
-import { asMember, replicaPartsOf } from '../../../simulator/src/server/ensemble-member-factory.ts'
+import {
+  asMember,
+  replicaPartsOf,
+  type EnsembleMemberOptions,
+} from '../../../simulator/src/server/ensemble-member-factory.ts'
 import { KnownTxns } from '../../../simulator/src/server/known-txns.ts'
 import {
   type Member,
@@ -55,11 +58,10 @@ export interface MemberWorldOptions {
   readonly extraLines?: readonly string[]
   /** Default: 200. */
   readonly tickTimeMs?: number
-  readonly createMember?: typeof createReplica
 }
 
 function createReplica(
-  driver: MemberDriver,
+  driver: SimulatedMemberDriver,
   options: EnsembleMemberOptions,
 ): ServerReplica & Member {
   return asMember(new ServerReplica(replicaPartsOf(driver, options)))
@@ -166,7 +168,6 @@ export class MemberMachine implements ClientWorld {
 
   start(): void {
     const { world, disk } = this
-    const { createMember = createReplica } = this.#options
     this.isUp = true
     const configuration = { initialText: world.membershipText, parse: parseMembership }
     this.memberships = new SimulatedMemberships(disk, configuration, ignore)
@@ -196,7 +197,7 @@ export class MemberMachine implements ClientWorld {
         snapshotStarted: ignore,
         snapshotEnded: () => this.snapshotCount++,
       },
-      createMember: (port) => (this.member = createMember(port, this.#memberOptions())),
+      createMember: (port) => (this.member = createReplica(port, this.#memberOptions())),
     })
     if (!this.canEnforce) Object.assign(this.member['terms'], { enforcesGrants: undefined })
     driver.report = (report) => this.reports.push(report)

@@ -373,7 +373,7 @@ function loggedZxids(disk: MemoryDisk): Zxid[] {
 
 function aclOf(tree: Tree, { zxid }: Proposal): readonly Acl[] {
   const path = utf8Encode(`/n${zxid.toString(16)}`)
-  return tree.acl(tree.nodes.find(path, 0, path.length))
+  return tree.acl(tree.znodes.find(path, 0, path.length))
 }
 
 test('ZOOKEEPER-4846: a snapshot whose nodes lack their ACLs is accepted, and their transactions restore the ACLs, also after a restart', () => {
@@ -408,7 +408,7 @@ test('a history that fails during an fsync reports when the last write has reach
   history.append(third)
   assert.equal(failures.length, 1)
   const seen: number[][] = []
-  history.whenLogRests(() => seen.push([disk.pendingCount, disk.openCount]))
+  history.whenLogIdle(() => seen.push([disk.pendingCount, disk.openCount]))
   assert.equal(seen.length, 0)
   while (disk.completeNext());
   assert.deepEqual(seen, [[0, 0]])

@@ -59,7 +59,7 @@ function outcomeOf(client: TestClient, tree: Tree, attempt: Attempt): string | n
   const path = reader.readString()!
   assert.ok([0, statLength].includes(reader.remaining))
   const bytes = utf8Encode(path)
-  const kind = tree.ownerKind(tree.nodes.find(bytes, 0, bytes.length))
+  const kind = tree.ownerKind(tree.znodes.find(bytes, 0, bytes.length))
   return `${kind}${/\d{10}$/.test(path) ? ' +' : ''}${reader.remaining > 0 ? ' stat' : ''}`
 }
 

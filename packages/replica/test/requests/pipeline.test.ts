@@ -41,7 +41,7 @@ test('writes after a closeSession in one packet leave no ephemeral without a ses
   )
   assert.equal(client.isClosed, true)
   assert.equal(world.tree.ephemeralCount, 0)
-  assert.equal(world.tree.ephemeralsBySession.size, 0)
+  assert.deepEqual([...world.tree.znodes.ephemeralOwners()], [])
   assert.equal(exists(world.connectedClient(), '/e').err, ErrorCode.NoNode)
 })
 

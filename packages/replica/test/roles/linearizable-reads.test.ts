@@ -117,11 +117,11 @@ test('the barrier through Apache’s leader fails and changes nothing', () => {
   const world = new EnginelessEnsemble({ isLeaderApache: true })
   const client = readerOf(world.servers[1])
   create(client, '/a')
-  const nodes = world.leading.tree.nodes.count
+  const nodes = world.leading.tree.znodes.count
   const before = world.leading.tree.lastZxid
   send(client, '/a')
   assert.equal(world.leading.tree.lastZxid, before + 1)
-  assert.equal(world.leading.tree.nodes.count, nodes)
+  assert.equal(world.leading.tree.znodes.count, nodes)
   assert.equal(world.forwarded.at(-1)?.type, OpCode.delete)
 })
 

@@ -65,7 +65,7 @@ function kinds(tree: Tree): Record<string, string> {
   ]
   return Object.fromEntries(
     paths.flatMap((path) => {
-      const node = tree.nodes.find(utf8Encode(path), 0, path.length)
+      const node = tree.znodes.find(utf8Encode(path), 0, path.length)
       return node === absent ? [] : [[path, tree.ownerKind(node)]]
     }),
   )
@@ -145,7 +145,7 @@ test('a new leader reports TTL nodes that resemble ephemerals of server 255, and
     world.leading.reports.map(({ code, fields }) => [code, fields]),
     [['TTL_NODES_SUSPECT', { count: 1, paths: ['/suspect'] }]],
   )
-  assert.equal(world.leading.tree.ttlNodes.size, 5)
+  assert.equal(world.leading.tree.znodes.cleanableCount('ttl'), 5)
 })
 
 test('the report of suspect TTL nodes counts all and names 16', () => {

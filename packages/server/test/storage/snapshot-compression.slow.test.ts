@@ -61,7 +61,7 @@ for (const [method, compression] of [
     const recovered = await recoverTree(configOf(''), disk, notices)
     assert.deepEqual(recovered.recovery.reports, [])
     assert.deepEqual(recovered.tree.digest, tree.digest)
-    assert.equal(recovered.tree.nodes.count, tree.nodes.count)
+    assert.equal(recovered.tree.znodes.count, tree.znodes.count)
   })
 
 test('a gz snapshot larger than 2 GiB is read in small pieces', async () => {

@@ -50,8 +50,8 @@ export function hostAgent(options: AgentOptions, parts: AgentParts): Agent {
   })
 }
 
-function dataOf({ nodes }: Tree, path: string): Uint8Array | undefined {
+function dataOf({ znodes }: Tree, path: string): Uint8Array | undefined {
   const bytes = utf8Encode(path)
-  const node = nodes.find(bytes, 0, bytes.length)
-  return node === absent ? undefined : (nodes.dataCopy(node) ?? new Uint8Array(0))
+  const node = znodes.find(bytes, 0, bytes.length)
+  return node === absent ? undefined : (znodes.dataCopy(node) ?? new Uint8Array(0))
 }

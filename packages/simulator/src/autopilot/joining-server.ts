@@ -133,7 +133,7 @@ export class JoiningServer extends EnsembleServer {
     )
     return this.#peerProof.openGate({
       ...ports,
-      dial: (id, listener) => void driver.dialQuorum(id, listener),
+      dial: (id, listener) => void driver.dial('quorum', id, listener),
     })
   }
 

@@ -3,18 +3,35 @@ import { engineDefaults } from '@quorate/consensus/engine/engine-options'
 import type { PeerLink } from '@quorate/consensus/engine/peer-link'
 import { zabDefaults } from '@quorate/consensus/zab/zab-ports'
 import { purePlatform } from '@quorate/protocol/platform/platform'
-import {
-  type EnsembleMemberOptions,
-  type MemberDriver,
-  peerDriverOf,
-} from '@quorate/replica/compat/ensemble-member'
 import type { PeerDriver } from '@quorate/replica/composition/server-driver'
 import { ServerReplica, type ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import { replicaDefaults } from '@quorate/replica/replica-options'
 import { superDigest } from '../client/super-user.ts'
 import { cursorSigner } from './cursor-signer.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
-import type { Member } from './simulated-member-driver.ts'
+import type { Member, SimulatedMemberDriver } from './simulated-member-driver.ts'
+import type { ConsensusName } from '@quorate/consensus/engine/engine'
+import type { ZabOptions } from '@quorate/consensus/zab/zab-ports'
+import type { HistorySettings } from '@quorate/replica/composition/disk-storage'
+import type { EnsembleParts } from '@quorate/replica/member/ensemble-deployment'
+import type { ReplicaOptions } from '@quorate/replica/replica-options'
+
+/** The settings of one simulated member, which a test may change before the member is created. */
+export interface EnsembleMemberOptions {
+  readonly replica: ReplicaOptions
+  /** Default `zab`. */
+  readonly consensus?: ConsensusName
+  /** The options of the engine, whichever it is. Its server ID and tick are the replica's. */
+  readonly zab: ZabOptions
+  /** How long a peer may take to identify itself on the election port. */
+  readonly electionHandshakeTimeoutMs: number
+  /** Whether peers are sent all addresses of this server, and not just the first (`multiAddress.enabled`). */
+  readonly saysAllAddresses: boolean
+  /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
+  readonly isReadOnlyModeEnabled: boolean
+  readonly leaderZone?: EnsembleParts['leaderZone']
+  readonly history: HistorySettings
+}
 
 /** Ticks are short, so that a short run has many elections and timeouts. */
 export const memberTiming: { readonly tickTimeMs: number; readonly initLimit: number } = {
@@ -103,14 +120,17 @@ export function memberOptions(
 }
 
 /** Creates the real member. Tests substitute faulty ones. */
-export function createEnsembleMember(driver: MemberDriver, options: EnsembleMemberOptions): Member {
+export function createEnsembleMember(
+  driver: SimulatedMemberDriver,
+  options: EnsembleMemberOptions,
+): Member {
   return asMember(new ServerReplica(replicaPartsOf(driver, options)))
 }
 
 export function replicaPartsOf(
-  driver: MemberDriver,
+  driver: SimulatedMemberDriver,
   options: EnsembleMemberOptions,
-  peers: PeerDriver = peerDriverOf(driver),
+  peers: PeerDriver = driver,
 ): ServerReplicaParts {
   const { consensus = 'zab', zab, electionHandshakeTimeoutMs, saysAllAddresses } = options
   const { disk, dataDirectory, logDirectory } = driver

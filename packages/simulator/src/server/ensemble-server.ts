@@ -7,7 +7,6 @@ import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isNewServer } from '@quorate/log/damage/discard-marker'
 import { type DurableMark, readDurableMark } from '@quorate/log/damage/durable-mark'
-import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica/compat/ensemble-member'
 import { ServerReplica } from '@quorate/replica/composition/server-replica'
 import type { Tree } from '@quorate/tree/tree'
 import {
@@ -20,7 +19,12 @@ import {
 import { codeOf, separateLogDirectory } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import { usPerMs } from '../world.ts'
-import { asMember, memberOptions, replicaPartsOf } from './ensemble-member-factory.ts'
+import {
+  asMember,
+  memberOptions,
+  replicaPartsOf,
+  type EnsembleMemberOptions,
+} from './ensemble-member-factory.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { KnownTxns } from './known-txns.ts'
 import { HardStateWatcher } from './hard-state-watcher.ts'
@@ -49,7 +53,7 @@ export interface EnsembleOperator {
   initialMembership(server: EnsembleServer): string
   /** A disk is about to be lost. */
   diskLost(): void
-  createMember(driver: MemberDriver, options: EnsembleMemberOptions): Member
+  createMember(driver: SimulatedMemberDriver, options: EnsembleMemberOptions): Member
 }
 
 export class EnsembleServer extends Machine implements MemberListener {
@@ -174,11 +178,6 @@ export class EnsembleServer extends Machine implements MemberListener {
   }
 
   get dataLostAtUs(): number | undefined {
-    return this.#dataLostAtUs
-  }
-
-  /** @deprecated Use {@link dataLostAtUs}. */
-  get doubtfulSinceUs(): number | undefined {
     return this.#dataLostAtUs
   }
 
@@ -345,11 +344,6 @@ export class EnsembleServer extends Machine implements MemberListener {
     const view = this.#driver?.member.sessionsView()
     const sessions = [...(view?.localSessionIdsByExpiryMs?.values() ?? [])].flat()
     this.world.observe({ type: 'localSessions', server: this.host.name, sessions })
-  }
-
-  /** @deprecated Use {@link reportLocalSessions}. */
-  tellLocalSessions(): void {
-    this.reportLocalSessions()
   }
 
   /** Reports the server's final state to the checkers. */

@@ -35,8 +35,6 @@ export interface EnsembleSettings {
   readonly loadSliceBytes: number
   /** See `ReplicaOptions.expirySliceCost`. */
   readonly expirySliceCost?: number
-  /** @deprecated Has no effect. */
-  readonly atomicEphemeralsMax?: number
   /** Whether client connections stay open between terms. */
   readonly holdsConnections: boolean
   /** Whether the servers have the default timeouts of production instead of short ones. */

@@ -8,7 +8,6 @@
  */
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import type { Membership } from '@quorate/consensus/quorum/membership'
-import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica/compat/ensemble-member'
 import type { Operation } from '../client/operation.ts'
 import type { Network } from '../network/network.ts'
 import { groupLines, type ReconfigurationSettings } from '../workload/reconfigurations.ts'
@@ -16,9 +15,10 @@ import type { World } from '../world.ts'
 import { type EnsembleOperator, EnsembleServer } from './ensemble-server.ts'
 import { drawSettings, type EnsembleSettings } from './ensemble-settings.ts'
 import { KnownTxns } from './known-txns.ts'
-import type { Member } from './simulated-member-driver.ts'
+import type { Member, SimulatedMemberDriver } from './simulated-member-driver.ts'
 import type { MembershipParser } from './simulated-memberships.ts'
 import { drawStreamSettings } from './stream-settings.ts'
+import type { EnsembleMemberOptions } from './ensemble-member-factory.ts'
 
 export interface EnsembleOptions {
   /** The default is Zab. */
@@ -128,7 +128,7 @@ export class Ensemble implements EnsembleOperator {
     return `server${serverId}`
   }
 
-  createMember(driver: MemberDriver, options: EnsembleMemberOptions): Member {
+  createMember(driver: SimulatedMemberDriver, options: EnsembleMemberOptions): Member {
     return this.#options.createMember(driver, options)
   }
 

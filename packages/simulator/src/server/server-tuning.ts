@@ -4,7 +4,6 @@
  */
 import type { EngineOptions } from '@quorate/consensus/engine/engine-options'
 import { LogPlaces } from '@quorate/log/txn-log/log-places'
-import type { EnsembleMemberOptions } from '@quorate/replica/compat/ensemble-member'
 import type { ReplicaOptions } from '@quorate/replica/replica-options'
 import { thresholdDefaults, type Thresholds } from '@quorate/replica/front/thresholds'
 import type { RetentionSettings } from '../directory/file-view.ts'
@@ -12,6 +11,7 @@ import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { World } from '../world.ts'
 import { drawSettings } from './ensemble-settings.ts'
+import type { EnsembleMemberOptions } from './ensemble-member-factory.ts'
 
 export interface ServerTuning {
   readonly replica?: Partial<ReplicaOptions>

@@ -9,7 +9,6 @@ import type {
 import { rootHealthOf, toleranceOf } from '@quorate/consensus/quorum/health'
 import type { StepQueue } from '@quorate/log/disk/steps'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { MemberDriver } from '@quorate/replica/compat/ensemble-member'
 import { type MemberState, ServerReplica } from '@quorate/replica/composition/server-replica'
 import type { SessionsView } from '@quorate/replica/monitoring/inspection'
 import { dataDirectory, type SimulatedDisk } from '../disk/simulated-disk.ts'
@@ -19,6 +18,8 @@ import { attach, PeerDial } from './peer-links.ts'
 import type { DrivenReplica, LoadCause } from './simulated-driver.ts'
 import type { SimulatedMemberships } from './simulated-memberships.ts'
 import { type MemberListener, TermDriver, type TermDriverParts } from './term-driver.ts'
+import type { PeerDriver } from '@quorate/replica/composition/server-driver'
+import type { PeerPort } from '@quorate/consensus/engine/engine'
 
 export type { LoadCause, MemberListener }
 
@@ -40,7 +41,7 @@ export interface MemberDriverParts extends TermDriverParts {
   readonly createMember: (driver: SimulatedMemberDriver) => Member
 }
 
-export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
+export class SimulatedMemberDriver extends TermDriver implements PeerDriver {
   readonly dataDirectory: string = dataDirectory
   readonly logDirectory: string
   readonly disk: SimulatedDisk
@@ -52,6 +53,10 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
   gate: ProofGate | undefined
   readonly #parts: MemberDriverParts
   readonly #enter = (event: () => void): void => event()
+  readonly dial = (port: PeerPort, serverId: number, listener: DialListener): Dialling =>
+    this.#dial(serverId, port === 'observer-master' ? 'observers' : port, listener)
+  readonly dialChanges = (serverId: number, listener: DialListener): Dialling =>
+    this.#dial(serverId, 'changes', listener)
 
   constructor(parts: MemberDriverParts) {
     super(parts)
@@ -88,22 +93,6 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
       attach(endpoint, this.gate?.accept(port, link, () => admit(link)) ?? admit(link), this.#enter)
     }
     this.#parts.network.listen(this.#parts.host.process, accept, port)
-  }
-
-  dialQuorum(serverId: number, listener: DialListener): Dialling {
-    return this.#dial(serverId, 'quorum', listener)
-  }
-
-  dialObserverMaster(serverId: number, listener: DialListener): Dialling {
-    return this.#dial(serverId, 'observers', listener)
-  }
-
-  dialElection(serverId: number, listener: DialListener): Dialling {
-    return this.#dial(serverId, 'election', listener)
-  }
-
-  dialChanges(serverId: number, listener: DialListener): Dialling {
-    return this.#dial(serverId, 'changes', listener)
   }
 
   protected override ticked(): void {

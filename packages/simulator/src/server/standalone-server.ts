@@ -1,5 +1,4 @@
 /** A machine whose process is a standalone server. */
-import { versionDirectory } from '@quorate/log/disk/data-directories'
 import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { DiskStorage } from '@quorate/replica/composition/disk-storage'
 import { ServerReplica } from '@quorate/replica/composition/server-replica'
@@ -8,23 +7,12 @@ import { superDigest } from '../client/super-user.ts'
 import { cursorSigner } from './cursor-signer.ts'
 import type { Tree } from '@quorate/tree/tree'
 import { dataDirectory } from '../disk/simulated-disk.ts'
-import type { Network } from '../network/network.ts'
-import type { World } from '../world.ts'
 import { KnownTxns } from './known-txns.ts'
 import { Machine } from './machine.ts'
-import { recoverTree } from './recovered-tree.ts'
 import { drawTuning } from './server-tuning.ts'
 import { type ProcessListener, SimulatedDriver } from './simulated-driver.ts'
 import { standaloneSnapshotSettings } from './simulated-snapshots.ts'
-import {
-  createStandaloneDriver,
-  type DriverParts,
-  type StandaloneDriver,
-} from './standalone-driver.ts'
 import { drawStreamSettings } from './stream-settings.ts'
-
-/** Creates the driver for each incarnation of the process. Tests substitute faulty ones. */
-export type DriverFactory = (parts: DriverParts) => StandaloneDriver
 
 export const serverOptions: Omit<ReplicaOptions, 'random'> = {
   ...replicaDefaults,
@@ -41,19 +29,6 @@ export const serverOptions: Omit<ReplicaOptions, 'random'> = {
 export class StandaloneServer extends Machine implements ProcessListener {
   readonly #knownTxns = new KnownTxns()
   readonly #streams = drawStreamSettings(this.world)
-  readonly #createDriver: DriverFactory
-
-  constructor(
-    name: string,
-    parts: {
-      readonly world: World
-      readonly network: Network
-      readonly createDriver: DriverFactory
-    },
-  ) {
-    super(name, parts)
-    this.#createDriver = parts.createDriver
-  }
 
   reported(code: string): void {
     if (code === 'LOG_TAIL_CUT') this.world.faults.hit('disk.torn-write')
@@ -81,8 +56,6 @@ export class StandaloneServer extends Machine implements ProcessListener {
       settings: { ...standaloneSnapshotSettings, streams },
       listener: this,
     })
-    if (this.#createDriver !== createStandaloneDriver)
-      return recoverTree(storage, driver, (tree) => this.#serveWithOwnDriver(tree, options))
     this.driver = driver
     const store = this.storage.configure()
     const replica = new ServerReplica({ options, driver, storage: { ...storage, store } })
@@ -113,21 +86,5 @@ export class StandaloneServer extends Machine implements ProcessListener {
     this.recovered()
     this.world.observe({ type: 'recovered', server: this.host.name, view: this.storage.view(tree) })
     this.host.note('serves from %', tree.lastZxid)
-  }
-
-  #serveWithOwnDriver(tree: Tree, options: ReplicaOptions): void {
-    const { world, host, disk } = this
-    const directory = versionDirectory(dataDirectory)
-    this.#announce(tree)
-    const driver = this.#createDriver({
-      world,
-      host,
-      disk,
-      directory,
-      tree,
-      options,
-      listener: this,
-    })
-    this.network.listen(host, (endpoint) => driver.accept(endpoint))
   }
 }

@@ -50,6 +50,3 @@ export function holdersMax(lock: string, nodePath: string): number {
   if (lock === 'semaphore') return leaseCount
   return nodePath.includes('__READ__') ? Infinity : 1
 }
-
-/** @deprecated Use {@link holdersMax}. */
-export const holdersMost: typeof holdersMax = holdersMax

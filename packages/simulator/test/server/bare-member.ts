@@ -17,16 +17,15 @@ import { encode } from '@quorate/protocol/jute/codec'
 import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
-import { type MemberDriver, peerDriverOf } from '@quorate/replica/compat/ensemble-member'
 import { DiskHistory } from '@quorate/replica/persistence/disk-history'
 import { DisklessHistory } from '@quorate/replica/persistence/diskless-history'
 import type { Tree } from '@quorate/tree/tree'
-import type { Member } from '../../src/server/simulated-member-driver.ts'
+import type { Member, SimulatedMemberDriver } from '../../src/server/simulated-member-driver.ts'
 
 const submittedPerTick = 5
 
 export class BareMember implements Member, ConsensusHost {
-  readonly #driver: MemberDriver
+  readonly #driver: SimulatedMemberDriver
   readonly #serverId: number
   readonly #history: DiskHistory | DisklessHistory
   #engine: Engine | undefined
@@ -34,7 +33,7 @@ export class BareMember implements Member, ConsensusHost {
   #submitted = 0
 
   constructor(
-    driver: MemberDriver,
+    driver: SimulatedMemberDriver,
     { serverId, isDiskless }: Pick<EngineOptions, 'serverId' | 'isDiskless'>,
   ) {
     this.#driver = driver
@@ -164,7 +163,8 @@ export class BareMember implements Member, ConsensusHost {
       electionHandshakeTimeoutMs: 500,
     }
     this.#engine = createEngine('zab', options, {
-      ...peerDriverOf(driver),
+      memberships: driver.memberships,
+      dial: driver.dial,
       clock: {
         get nowMs() {
           return driver.monotonicMs

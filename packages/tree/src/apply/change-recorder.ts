@@ -15,8 +15,6 @@ export interface WrittenData {
  * imports and purges of subtrees are not reported. It is for Quorate's replica, is unsupported, and may change in any release.
  */
 export interface ChangeRecorder {
-  /** @deprecated It has no effect. */
-  readonly readsDeletedValues?: boolean
   created(node: number, op: WrittenData): void
   dataWillChange(node: number, op: WrittenData): void
   dataChanged(node: number, op: WrittenData): void

@@ -292,33 +292,6 @@ export class Preparer {
     this.#writeDigest(writer)
   }
 
-  /**
-   * Writes a multi that deletes those of `paths` that the context's session still owns, regardless of ACLs.
-   * @deprecated Use {@link prepareCloseSession}.
-   */
-  prepareEphemeralDeletes(
-    paths: readonly Uint8Array[],
-    context: RequestContext,
-    writer: JuteWriter,
-  ): void {
-    this.#begin()
-    this.#writeHeader(OpCode.multi, context, writer)
-    const countAt = writer.reserve(4)
-    let count = 0
-    for (const path of paths) {
-      const node = this.#changes.find(path, 0, path.length)
-      if (node?.ownerHigh !== context.sessionHigh || node.ownerLow !== context.sessionLow) continue
-      if (node.childCount > 0) continue
-      this.#ops.delete(node, this.#parentOf(path)!, context.zxid)
-      writer.writeInt(OpCode.delete)
-      writer.writeInt(4 + path.length)
-      writer.writeBuffer(path)
-      count++
-    }
-    writeInt32(writer.bytes, countAt, count)
-    this.#writeDigest(writer)
-  }
-
   #deleteOwned(session: SessionId, owned: Iterable<number>, zxid: Zxid): void {
     // The pending use of quotas and an unknown digest are derived from the pending nodes, so each ephemeral then needs one.
     const needsNodes = this.#ops.enforcesQuotas || this.#digestUnknownUntil !== 0

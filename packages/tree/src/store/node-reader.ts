@@ -213,11 +213,6 @@ export class NodeReader {
     return this.#owners.ephemeralPaths(session)
   }
 
-  /** @deprecated Use {@link ephemeralPaths}. */
-  walkEphemerals(session: SessionId): Iterator<Uint8Array, undefined> {
-    return this.ephemeralPaths(session).values()
-  }
-
   cleanableCount(kind: CleanableKind): number {
     return this.#owners.cleanableCount(kind)
   }

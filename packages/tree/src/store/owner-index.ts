@@ -28,13 +28,10 @@ export interface OwnerIndex {
   /** In the order in which they were created, loaded or renumbered. */
   ephemeralsOf(session: SessionId): Iterable<number>
   ephemeralPaths(session: SessionId): Uint8Array[]
-  /** @deprecated Never called or implemented. */
-  walkEphemerals?(session: SessionId): Iterator<Uint8Array, undefined>
   cleanableCount(kind: CleanableKind): number
   /** See `NodeReader.cleanablePage`. */
   cleanablePage(kind: CleanableKind, cursor: Uint8Array | undefined, limit: number): PathPage
   /** Every such node at once. A stored tree has to load them all. */
-  allEphemerals(): ReadonlyMap<SessionId, ReadonlySet<number>>
   allCleanable(kind: CleanableKind): ReadonlySet<number>
 }
 
@@ -104,10 +101,6 @@ export class MemoryOwnerIndex implements OwnerIndex {
   cleanablePage(kind: CleanableKind): PathPage {
     const paths = Array.from(this.#cleanable[kind], (node) => this.#nodes.pathCopy(node))
     return { paths, next: undefined }
-  }
-
-  allEphemerals(): ReadonlyMap<SessionId, ReadonlySet<number>> {
-    return this.#ephemerals
   }
 
   allCleanable(kind: CleanableKind): ReadonlySet<number> {

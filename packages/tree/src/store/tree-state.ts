@@ -139,11 +139,6 @@ export class TreeState {
     this.#register(node, initial.isEphemeral === true)
   }
 
-  /** @deprecated Use {@link replaceInitialStat}. */
-  replaceBirth(node: number, initial: InitialStat): void {
-    this.replaceInitialStat(node, initial)
-  }
-
   /** Removes a node without children. */
   deleteNode(node: number): void {
     const { nodes } = this

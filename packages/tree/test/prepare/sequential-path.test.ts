@@ -5,7 +5,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { IntField } from '../../src/store/node-store.ts'
 import { sequenceSuffix } from '../../src/prepare/sequential-path.ts'
-import { decodeTxn, findNode, Leader, picture } from '../tree-fixture.ts'
+import { decodeTxn, findNode, Leader, nodeStoreOf, picture } from '../tree-fixture.ts'
 import { openList } from '../tree-steps.ts'
 
 test('a sequence number has ten characters at least, the sign among them', () => {
@@ -17,7 +17,7 @@ test('a sequence number has ten characters at least, the sign among them', () =>
 
 test('numbers go on below zero after the last one, on leader and follower', () => {
   const leader = new Leader()
-  const nodes = leader.tree.nodes
+  const nodes = nodeStoreOf(leader.tree)
   const context = { session: 1n, timeMs: 1, identities: [] }
   leader.prepare({ type: OpCode.create, path: '/p', acl: openList }, { ...context, zxid: 1 })
   leader.apply()

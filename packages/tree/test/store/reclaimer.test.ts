@@ -6,7 +6,7 @@ import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { Tree } from '../../src/tree.ts'
-import { assertSameTree, findNode, Leader } from '../tree-fixture.ts'
+import { assertSameTree, findNode, Leader, nodeStoreOf } from '../tree-fixture.ts'
 import { people, sessions } from '../tree-steps.ts'
 
 test('a tree frees the memory of deleted nodes while it changes and a snapshot is open', () => {
@@ -38,7 +38,7 @@ test('a tree frees the memory of deleted nodes while it changes and a snapshot i
     leader.apply()
   }
   // Only one of the trees ever has these nodes, which scatter the others.
-  const { nodes } = tree
+  const nodes = nodeStoreOf(tree)
   const value = new Uint8Array(500)
   const fillers = Array.from({ length: 48_000 }, (_, i) => {
     if (i % 80 === 0) write(OpCode.createContainer, `/${i / 80}`, 4)
@@ -78,7 +78,7 @@ test('a tree frees the memory of deleted nodes while it changes and a snapshot i
 function filledTree(valueBytes: number) {
   const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
   tree.createSystemNodes()
-  const { nodes } = tree
+  const nodes = nodeStoreOf(tree)
   const value = new Uint8Array(valueBytes)
   const added = Array.from({ length: 80e6 / valueBytes }, (_, i) => {
     const path = utf8Encode(`/${i}`)

@@ -95,10 +95,10 @@ function assertHolds(store: KeyValueStore, tree: Tree): void {
   assert.deepEqual(new Set(owned), new Set(expectedOwned))
   const record = readTreeRecord(store)
   assert.equal(digestOf(record.digest), digestOf(tree.digest))
-  assert.equal(record.contentBytes, tree.nodes.contentBytes)
+  assert.equal(record.contentBytes, tree.znodes.contentBytes)
   assert.deepEqual(
     [record.containerCount, record.ttlCount],
-    [tree.containers.size, tree.ttlNodes.size],
+    [tree.znodes.cleanableCount('container'), tree.znodes.cleanableCount('ttl')],
   )
   const ephemeralCount = [...readSessions(store)].reduce(
     (sum, [, session]) => sum + session.ephemeralCount,

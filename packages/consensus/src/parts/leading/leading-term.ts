@@ -29,7 +29,7 @@ export interface LeadingTermParts {
   readonly turnEnded: () => void
 }
 
-export class LeadingTerm implements Required<Omit<LeaderTerm, 'allowsSlicedEnds'>> {
+export class LeadingTerm implements LeaderTerm {
   readonly role = 'leading'
   readonly epoch: number
   readonly #server: LeadingServer

@@ -145,9 +145,7 @@ export class PartitionServer extends ReplicaServer {
 
   protected override dial(driver: SimulatedMemberDriver): PeerDriver['dial'] {
     return (port, serverId, listener) =>
-      port === 'election'
-        ? driver.dialElection(serverId, listener)
-        : driver.dialQuorum(serverId, listener)
+      driver.dial(port === 'election' ? port : 'quorum', serverId, listener)
   }
 
   protected override acceptLearner(link: PeerLink): PeerLinkListener {

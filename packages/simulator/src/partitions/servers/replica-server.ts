@@ -4,10 +4,13 @@ import { GroupReplica } from '@quorate/partition/hosting/group-replica'
 import type { LocalReplica, ReplicaStart } from '@quorate/partition/hosting/local-replicas'
 import type { GroupId } from '@quorate/partition/model/records'
 import type { UnitPatterns } from '@quorate/partition/model/unit-patterns'
-import type { EnsembleMemberOptions } from '@quorate/replica/compat/ensemble-member'
 import type { PeerDriver } from '@quorate/replica/composition/server-driver'
 import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
-import { asMember, replicaPartsOf } from '../../server/ensemble-member-factory.ts'
+import {
+  asMember,
+  replicaPartsOf,
+  type EnsembleMemberOptions,
+} from '../../server/ensemble-member-factory.ts'
 import { type EnsembleOperator, EnsembleServer } from '../../server/ensemble-server.ts'
 import type { MachineParts } from '../../server/machine.ts'
 import type { Member, SimulatedMemberDriver } from '../../server/simulated-member-driver.ts'

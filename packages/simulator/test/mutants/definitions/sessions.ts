@@ -8,12 +8,21 @@ export const sessionMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'replica/src/sessions/leader-sessions.ts',
+        original: 'export class LeaderSessions',
+        replacement: `import { multiRequest } from '@quorate/protocol/client/multi-records'
+          import { encode } from '@quorate/protocol/jute/codec'
+          import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+          export class LeaderSessions`,
+      },
+      {
+        file: 'replica/src/sessions/leader-sessions.ts',
         original: 'const closed = this.expiry.proposing(session)',
         replacement: `const { pipeline, tree } = this.#parts
           const first = tree.znodes.ephemeralPaths(session.id).slice(0, 1)
+            .map((path) => ({ type: OpCode.delete, path: new TextDecoder().decode(path), version: -1 }))
           if (first.length > 0)
             pipeline.submitPrepared(serverWrite(OpCode.multi, session, this.#host.wallMs), (context, writer) =>
-              pipeline.preparer.prepareEphemeralDeletes(first, context, writer))
+              pipeline.preparer.prepareMulti(new JuteReader(encode(multiRequest, first)), context, writer))
           const closed = this.expiry.proposing(session)`,
       },
     ],

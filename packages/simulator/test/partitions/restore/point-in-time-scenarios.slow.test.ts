@@ -8,6 +8,10 @@ import type { Commit } from '../../../src/partitions/model/combined-history.ts'
 import { create } from '../../../src/partitions/workload/areas.ts'
 import type { Recording } from './recording.ts'
 import { a, b, backUpInMoves, moveAround, record, replaceGroup } from './scripts.ts'
+import { multiRequest } from '@quorate/protocol/client/multi-records'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 
 const alone = { isStandalone: true }
 
@@ -128,11 +132,8 @@ for (const moved of [a, b])
       const prepare = t.mock.method(Preparer.prototype, 'prepareMulti')
       prepare.mock.mockImplementationOnce(function (this: Preparer, _reader, context, writer) {
         owner.process.host.pause()
-        this.prepareEphemeralDeletes(
-          paths.map((path) => Buffer.from(path)),
-          context,
-          writer,
-        )
+        const slice = paths.map((path) => ({ type: OpCode.delete, path, version: -1 }))
+        this.prepareMulti(new JuteReader(encode(multiRequest, slice)), context, writer)
       })
       const deletion = { type: 'delete', path: paths[0], version: -1 } as const
       void owner.ask({ type: 'multi', operations: [deletion, deletion] })

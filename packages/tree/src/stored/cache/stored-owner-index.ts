@@ -157,10 +157,6 @@ export class StoredOwnerIndex implements OwnerIndex {
     return { paths, next: page.length < limit ? undefined : keyAfter(page.at(-1)!.key) }
   }
 
-  allEphemerals(): ReadonlyMap<SessionId, ReadonlySet<number>> {
-    return new Map(Array.from(this.ephemeralOwners(), (id) => [id, new Set(this.ephemeralsOf(id))]))
-  }
-
   allCleanable(kind: CleanableKind): ReadonlySet<number> {
     const nodes = new Set<number>()
     let cursor: Uint8Array | undefined
