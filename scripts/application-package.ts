@@ -76,7 +76,7 @@ export async function writeTestkitPackage(directory: string): Promise<void> {
 
   // Test servers take no backups and rarely export traces, and those libraries are large.
   const needed = Object.entries(root.dependencies!).filter(
-    ([name]) => !/^(?:@aws-sdk|@opentelemetry|commander)/.test(name),
+    ([name]) => !/^(?:@aws-sdk|@opentelemetry|bytes|commander|modern-tar)/.test(name),
   )
   const dependencies = { '@quorate/client': root.version, ...Object.fromEntries(needed) }
   writeManifest({ directory, name: 'testkit', entries: ['index'], dependencies })

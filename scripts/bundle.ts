@@ -89,8 +89,9 @@ const { metafile } = await build({
   metafile: true,
 })
 restoreConstants(metafile)
-// Commander is bundled, because it loads faster that way. Its licence must accompany it.
-cpSync(join(rootDirectory, 'node_modules/commander/LICENSE'), join(outdir, 'LICENSE-commander'))
+// These libraries are bundled, because they load faster that way. Their licences must accompany them.
+for (const name of ['bytes', 'commander', 'modern-tar'])
+  cpSync(join(rootDirectory, 'node_modules', name, 'LICENSE'), join(outdir, `LICENSE-${name}`))
 
 // esbuild keeps the error of a `using` block in a `var`, so a loop that catches the error gets it again from every later iteration.
 for (const file of Object.keys(metafile.outputs).filter((name) => name.endsWith('.js'))) {

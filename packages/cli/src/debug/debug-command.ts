@@ -3,6 +3,7 @@ import { gzipSync } from 'node:zlib'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { printableText } from '@quorate/log/tools/printable-text'
 import { buildVersion } from '@quorate/server/monitoring/server-version'
+import { packTar } from 'modern-tar'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
@@ -13,7 +14,6 @@ import { statusJson, statusLines } from '../status/status-report.ts'
 import { unlessClosed, writeOutput } from '../terminal/text-output.ts'
 import { collect, type Collection } from './ensemble-files.ts'
 import { redactedJson, redactedText } from './redaction.ts'
-import { tar } from './tar.ts'
 import { defaultUnit, unitFiles } from './unit-files.ts'
 
 const disclosure = `The archive has no node values, passwords, keys or session IDs, and of the logs only
@@ -99,7 +99,7 @@ export const run: Command = defineCommand(syntax, async (options, { say, warn },
       for (const [name, { text }] of files)
         if (text !== undefined) textByPath.set(`${root}/${folder}/${name}`, text)
     }
-    const archive = gzipSync(tar(textByPath, time))
+    const archive = await archiveOf(textByPath, time)
     if (file === undefined) {
       pipeArchive(archive)
       for (const line of summary) unlessClosed(() => output.notice(printableText(line)))
@@ -114,6 +114,14 @@ export const run: Command = defineCommand(syntax, async (options, { say, warn },
     file?.close()
   }
 })
+
+async function archiveOf(textByPath: ReadonlyMap<string, string>, mtime: Date): Promise<Buffer> {
+  const entries = [...textByPath].map(([name, body]) => ({
+    header: { name, size: Buffer.byteLength(body), mode: 0o600, mtime },
+    body,
+  }))
+  return gzipSync(await packTar(entries))
+}
 
 function pipeArchive(archive: Uint8Array): void {
   try {
