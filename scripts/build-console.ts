@@ -10,6 +10,7 @@ export const bundledLibraries: readonly string[] = [
   '@preact/signals',
   '@preact/signals-core',
   'uplot',
+  'bytes',
   'diff',
   'lowlight',
   'devlop',

@@ -3,6 +3,7 @@
  * blocks the event loop. Nothing is written unless standard error is a terminal.
  */
 import { stripVTControlCharacters } from 'node:util'
+import { sizeText } from '../traffic/amounts.ts'
 import { noProgress, type Progress, type ProgressState } from '@quorate/data-tools/reporting'
 
 export interface ProgressTerminal {
@@ -72,10 +73,4 @@ function amountText({ done, total, unit }: ProgressState): string {
 
 function countText(count: number): string {
   return String(Math.floor(count)).replaceAll(/\B(?=(\d{3})+$)/g, ',')
-}
-
-function sizeText(bytes: number): string {
-  if (bytes >= 2 ** 30) return `${(bytes / 2 ** 30).toFixed(2)} GiB`
-  if (bytes >= 2 ** 20) return `${(bytes / 2 ** 20).toFixed(1)} MiB`
-  return `${Math.floor(bytes / 2 ** 10)} KiB`
 }

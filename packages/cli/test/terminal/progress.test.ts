@@ -48,7 +48,7 @@ describe('the progress line', () => {
     assert.deepEqual(lines(), [
       'Reading: 1,234,567 nodes, 1 s',
       'Reading: 5 of 20 seeds (25%), 2 s',
-      'Reading: 512.0 MiB of 2.00 GiB (25%), 3 s',
+      'Reading: 512MB of 2GB (25%), 3 s',
     ])
   })
 

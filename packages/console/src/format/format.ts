@@ -1,4 +1,5 @@
 /** Numbers, durations and times as text. Times are in the browser's time zone. */
+import bytes from 'bytes'
 
 /** Stands for a value that the server does not know. */
 export const unknownValue = '–'
@@ -26,11 +27,10 @@ export function formatServers(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'Server' : 'Servers'} ${ids.join(', ')}`
 }
 
-export function formatBytes(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
-  const value = bytes / 1_024 ** power
-  return `${(value < 100 ? threeDigits : whole).format(value)} ${units[power]}`
+/** Such as `1.5 KiB`. The library counts in units of 1,024, but calls them KB and MB. */
+export function formatBytes(count: number): string {
+  const options = { decimalPlaces: 1, thousandsSeparator: ',', unitSeparator: ' ' }
+  return bytes(count, options)?.replace(/(?<! )B/, 'iB') ?? unknownValue
 }
 
 export function formatDuration(ms: number): string {
