@@ -1,7 +1,7 @@
 /** Our client on followers of Apache's leader: its fences and its order of writes let a server of ours say what became of each. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper } from '@quorate/client/core'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { type Cut, TcpProxy } from '../../harness/tcp-proxy.ts'

@@ -1,5 +1,5 @@
 /** The platform-independent client. It runs in any environment that implements `World`. */
-export { type CallOptions, callOptionsOf } from './calls/call.ts'
+export type { CallOptions } from './calls/call.ts'
 export type { AbortSignalLike } from './calls/calls-by-signal.ts'
 export type { Change, ChangeListener, ChangeType } from './watches/change.ts'
 export type { ChangeStream, ChangeStreamOptions, StreamedChange } from './changes/change-stream.ts'
@@ -44,20 +44,13 @@ export type {
   SaslExchange,
   SaslMechanism,
 } from './auth/sasl.ts'
-export type { UnkeptNode, UnrestoredNode } from './session/kept-ephemerals.ts'
+export type { UnrestoredNode } from './session/kept-ephemerals.ts'
 export type { SessionRenewal } from './session/renewal.ts'
 export { SessionLoss, type SessionLossReason } from './session/session-loss.ts'
 export type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
-export { childPath } from './nodes/subtree.ts'
 export type { TracedCall, TracedConnection, TracedState, Tracer } from './tracer.ts'
 export { Transaction } from './nodes/transaction.ts'
-export {
-  type CodecChoice,
-  type Schema,
-  type ValueCodec,
-  valueCodecOf,
-  type ValueOf,
-} from './codecs/value-codec.ts'
+export type { CodecChoice, Schema, ValueCodec, ValueOf } from './codecs/value-codec.ts'
 export { type Gap, type WatchedChange, WatchStream } from './watches/watch-stream.ts'
 export type {
   Alarm,
@@ -82,5 +75,5 @@ export type { ClientInfo } from '@quorate/protocol/client/client-records'
 export { digestId } from '@quorate/protocol/client/digest-auth'
 export type { Stat } from '@quorate/protocol/client/stat'
 export type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
-export { type ConnectString, parseConnectString } from './connection/connect-string.ts'
+export { parseConnectString } from './connection/connect-string.ts'
 export type { SessionLease } from './session/session-lease.ts'

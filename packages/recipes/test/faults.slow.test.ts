@@ -1,7 +1,7 @@
 /** Takes every long-lived recipe through each fault, on a real server. None may end up silently stale, or block other clients. */
 import assert from 'node:assert/strict'
 import { describe, it, type TestContext } from 'node:test'
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { digestId, type SessionLoss, type SessionRenewal, ZooKeeper } from '@quorate/client/core'
 import {
   accessAcl,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { creatorAcl, Perms, readAcl, ZooKeeper } from '@quorate/client/core'
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { until } from '../../../harness/wait.ts'
 import { config, Mutex, persistentTtlNode, queue } from '../src/index.ts'
 import { grant } from './support/shared-node-cases.ts'

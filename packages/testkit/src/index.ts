@@ -20,15 +20,3 @@ export type { Settings, StorageOption } from './server/server-settings.ts'
 export type { SecurityOptions, TestCertificate } from './server/test-security.ts'
 export type { Expirable } from './client/end-session.ts'
 export type { AnyZooKeeper, IsolateOptions, TestClientOptions } from './client/test-clients.ts'
-export type {
-  EngineEnsemble,
-  EngineHost,
-  EngineUnderTest,
-  EnsemblePlan,
-} from './consensus-compliance/engine-ensemble.ts'
-export {
-  type ComplianceCase,
-  type ComplianceSuite,
-  consensusCompliance,
-} from './consensus-compliance/consensus-compliance.ts'
-export { ComplianceViolation } from './consensus-compliance/agreement.ts'

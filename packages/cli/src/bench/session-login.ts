@@ -1,5 +1,5 @@
 /** Logs a benchmark session in with SASL. */
-import { saslMechanism } from '@quorate/client'
+import { saslMechanism } from '@quorate/client/node/sasl-option'
 import type { SaslLogin } from '../connection/security-options.ts'
 
 /** @param exchangeToken sends one SASL request and returns the token of its reply */

@@ -1,6 +1,10 @@
 /** The connect string of a command that contacts individual servers instead of opening a client session. */
-import { type ConnectString, nodeWorld, parseConnectString } from '@quorate/client'
-import { chrootWarning } from '@quorate/client/connection/connect-string'
+import { nodeWorld } from '@quorate/client/node/node-world'
+import {
+  type ConnectString,
+  parseConnectString,
+  chrootWarning,
+} from '@quorate/client/connection/connect-string'
 
 /** @throws Error if the connect string is invalid, or names SRV records instead of servers */
 export function parseListedServers(text: string): ConnectString {

@@ -1,5 +1,6 @@
 /** The client session of a command. */
-import { type Acl, parseConnectString, ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
+import { type Acl, ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
+import { parseConnectString } from '@quorate/client/connection/connect-string'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { durationOr, timeoutText } from '../arguments/duration.ts'
 import type { Given, TextOption, Values } from '../arguments/syntax.ts'

@@ -1,5 +1,5 @@
 /** Tab completion: command names, or node paths for a word that starts with '/'. */
-import { childPath } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { commandsByName } from './command-table.ts'
 
 export interface Completion {

@@ -1,5 +1,5 @@
 /** The command line of `quorate shell`: options first, then perhaps a command for the shell. */
-import { parseConnectString } from '@quorate/client'
+import { parseConnectString } from '@quorate/client/connection/connect-string'
 import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax, type OptionSpecs, type Syntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'

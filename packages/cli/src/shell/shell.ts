@@ -1,5 +1,6 @@
 /** The shell: holds one connection at a time and the command history, and runs commands. line-reading.ts reads the input. */
-import { parseConnectString, ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { parseConnectString } from '@quorate/client/connection/connect-string'
 import { printableText } from '@quorate/log/tools/printable-text'
 import { commandHint } from '../arguments/guesses.ts'
 import {

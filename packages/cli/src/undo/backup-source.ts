@@ -1,7 +1,8 @@
 /** Finds the earlier state of a subtree in backups, as `quorate restore` does, and checks that they belong to the ensemble. */
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
-import { childPath, type Stat } from '@quorate/client'
+import type { Stat } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { unless } from '@quorate/client/zookeeper-error'
 import { loadSource } from '@quorate/data-tools/restore/load-source'
 import type { LocalSource } from '@quorate/data-tools/restore/local-source'

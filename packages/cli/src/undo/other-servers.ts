@@ -1,5 +1,5 @@
 /** Sessions with the other members, whose files may have values that the connected server lacks. */
-import { parseConnectString } from '@quorate/client'
+import { parseConnectString } from '@quorate/client/connection/connect-string'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import { type Client, type SessionArguments, withSession } from '../connection/tool-session.ts'

@@ -29,12 +29,12 @@ export interface TransactionStep {
 export interface TransactionHost {
   readonly chroot: Chroot
   readonly codecs: PathCodecs
-  readonly defaultAcl?: readonly Acl[]
+  readonly defaultAcl: readonly Acl[]
   /** Receives the warnings of unknown options. */
-  readonly world?: Pick<World, 'warn'>
+  readonly world: Pick<World, 'warn'>
   multi(ops: readonly MultiOp[], options: CallOptions): Promise<readonly MultiResult[]>
-  /** Needed only for conditional steps. @returns one result for each step */
-  commitConditional?(
+  /** Commits steps of which some are conditional. @returns one result for each step */
+  commitConditional(
     steps: readonly TransactionStep[],
     options: CallOptions,
   ): Promise<readonly MultiResult[]>
@@ -137,7 +137,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     const ops = steps.map(({ op }) => op)
     const results = await (steps.every(({ conditional }) => conditional === undefined)
       ? this.#host.multi(ops, options)
-      : this.#host.commitConditional!(steps, options))
+      : this.#host.commitConditional(steps, options))
     const failure = multiFailure(results, steps)
     if (failure !== undefined) throw failure
     return results.map((result, at) =>
@@ -146,7 +146,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
   }
 
   #check<O>(table: OptionTable<O>, options: NoInfer<O>, method: string): void {
-    table.check(options, `a transaction's ${method}`, this.#host.world ?? {})
+    table.check(options, `a transaction's ${method}`, this.#host.world)
   }
 
   #creation(

@@ -40,15 +40,15 @@ export interface DialParts {
 
 export interface DialListener extends Pick<ConnectionListener, 'notified' | 'answered'> {
   /** The server has accepted the session. The login follows. */
-  granted?(dial: Dial): void
-  established?(connection: Connection): void
+  granted(dial: Dial): void
+  established(connection: Connection): void
   /** The server reported that the session does not exist. The dial is closed, and `closed` does not follow. */
-  sessionRefused?(refusal: Refusal): void
+  sessionRefused(refusal: Refusal): void
   /** `closed` follows. */
-  loginFailed?(error: ZooKeeperError): void
+  loginFailed(error: ZooKeeperError): void
   /** The established connection has answered a request. */
-  confirmed?(): void
-  capacityFreed?: ConnectionListener['capacityFreed']
+  confirmed(): void
+  capacityFreed(): void
   /** All complete frames of a chunk of input have been handled. */
   inputHandled(): void
   /** @param unanswered the calls in flight, if the connection was established */
@@ -206,7 +206,7 @@ export class Dial {
       if (claim.resumable === undefined || response.readOnly)
         throw lossRecorder.handshakeFailed(this.server)
       this.close()
-      this.listener.sessionRefused?.({ server: this.server, refusal: response.refusal })
+      this.listener.sessionRefused({ server: this.server, refusal: response.refusal })
       return
     }
     // Otherwise a client that cannot log in would keep its session, and its ephemeral nodes, for as long as it retries.
@@ -223,11 +223,11 @@ export class Dial {
     const connection = this.#connect(response)
     this.#connection = connection
     this.#stage = 'authenticating'
-    this.listener.granted?.(this)
+    this.listener.granted(this)
     this.#login = new Login(connection, credentials, {
       succeeded: () => this.#established(connection),
       failed: (error, hasAlternative) => {
-        if (!hasAlternative) this.listener.loginFailed?.(error)
+        if (!hasAlternative) this.listener.loginFailed(error)
         this.#fail(error)
       },
     })
@@ -245,7 +245,7 @@ export class Dial {
     this.#stage = 'established'
     this.#advancedAtMs = times.lastHeardAtMs
     this.#parts.trace.connectionChanged('connected', this.server)
-    this.listener.established?.(connection)
+    this.listener.established(connection)
   }
 
   #connect(response: ConnectResponse): Connection {
@@ -271,9 +271,9 @@ export class Dial {
         }
         this.#confirmed(sentAtMs)
         if (this.#connection?.hasLeases || isFromLeader) this.#extendLeases(sentAtMs)
-        this.listener.confirmed?.()
+        this.listener.confirmed()
       },
-      capacityFreed: () => this.listener.capacityFreed?.(),
+      capacityFreed: () => this.listener.capacityFreed(),
       credentialAnswered: (credential, error) => {
         if (!this.isEstablished) return this.#login?.answered(credential, error)
         // The server closes the connection next, so any further request on it would be lost.

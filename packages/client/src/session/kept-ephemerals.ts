@@ -36,9 +36,6 @@ export interface UnrestoredNode {
   readonly error: ZooKeeperError
 }
 
-/** @deprecated Use {@link UnrestoredNode}. */
-export type UnkeptNode = UnrestoredNode
-
 export interface Restoration {
   /** The new session. */
   readonly session: Session

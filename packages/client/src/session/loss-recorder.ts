@@ -1,4 +1,5 @@
 /** Collects the evidence that explains why a session was lost. */
+import { recogniseCopies } from '@quorate/protocol/platform/coded-error'
 import { SessionLoss } from './session-loss.ts'
 import type { SessionTimes } from './session-times.ts'
 import type { SessionTimer } from './session-timer.ts'
@@ -12,7 +13,12 @@ export interface Refusal {
 }
 
 /** A connection failure that the transport has explained, such as a rejected certificate. It does not mean that a leader is missing. */
-export class TransportRefusal extends Error {}
+export class TransportRefusal extends Error {
+  static {
+    // The test kit's tarball gives the application's client its own copy of the transports.
+    recogniseCopies(this, 'TransportRefusal')
+  }
+}
 
 export class LossRecorder {
   /** The latest failed login since the last established connection. */

@@ -99,6 +99,13 @@ export class Move {
     this.from.listener = {
       notified: (event, zxid) => void this.#old.events.push({ event, zxid }),
       answered: (zxid) => void (this.#old.zxid = zxid),
+      // The old connection is already established, and takes no more calls.
+      granted() {},
+      established() {},
+      sessionRefused() {},
+      loginFailed() {},
+      confirmed() {},
+      capacityFreed() {},
       inputHandled: () => this.#advance(),
       closed: () => this.#advance(),
     }
@@ -150,7 +157,7 @@ export class Move {
   #dial(): void {
     const { start, times } = this.#parts
     const reports = new Reports()
-    const listener: Required<Omit<DialListener, 'confirmed' | 'capacityFreed'>> = {
+    const listener: DialListener = {
       granted: () => this.#owner.rescheduled(),
       established: (connection) => {
         this.#owner.restore(connection)
@@ -164,6 +171,9 @@ export class Move {
       },
       answered: (zxid) => void (reports.zxid = zxid),
       loginFailed: () => void (this.#hasLoginFailed = true),
+      // The session sends its calls here only once it has moved, and has replaced this listener.
+      confirmed() {},
+      capacityFreed() {},
       inputHandled: () => this.#advance(),
       closed: (cause) => this.#dialFailed(cause),
     }

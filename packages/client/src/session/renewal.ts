@@ -18,8 +18,6 @@ export interface SessionRenewal {
    * `QuotaExceeded` or `SystemError`, the client keeps trying in the background.
    */
   readonly unrestored: readonly UnrestoredNode[]
-  /** @deprecated Use {@link unrestored}. */
-  readonly unkept: readonly UnrestoredNode[]
 }
 
 export interface LostSession {
@@ -58,7 +56,6 @@ export async function renew(options: RenewalOptions): Promise<SessionRenewal | u
     previousSessionId: lost.id,
     cause: lost.cause,
     unrestored,
-    unkept: unrestored,
   }
 }
 

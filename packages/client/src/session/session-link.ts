@@ -232,7 +232,7 @@ export class SessionLink {
     return phase.type === 'moving' ? phase.move.from : undefined
   }
 
-  #dialListener(): Required<DialListener> {
+  #dialListener(): DialListener {
     const { seen } = this.#parts.start
     const owner = this.#owner
     const isCatchingUp = (): boolean => this.connection?.isCatchingUp === true

@@ -13,7 +13,8 @@ import {
   type TlsOptions as ServerOptions,
   type TLSSocket,
 } from 'node:tls'
-import { type TlsOptions, tlsTransport, ZooKeeper } from '../../src/node/index.ts'
+import { type TlsOptions, ZooKeeper } from '../../src/node/index.ts'
+import { tlsTransport } from '../../src/node/tls-transport.ts'
 import type { Transport } from '../../src/world.ts'
 import { authority, firstClient, secondClient, serverCertificate } from '../support/certificates.ts'
 import { refusalOf } from '../support/refusal.ts'

@@ -4,13 +4,13 @@ import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
 import { startServer, type TestServer } from '@quorate/testkit'
 import {
   type CallMessage,
-  diagnosticsTracer,
   type OpenTelemetrySpan,
   traceCalls,
   type TracedConnection,
   type TracedState,
   ZooKeeper,
 } from '../../src/node/index.ts'
+import { diagnosticsTracer } from '../../src/node/diagnostics-tracer.ts'
 
 let server: TestServer
 let zk: ZooKeeper

@@ -4,7 +4,8 @@ import { describe, it } from 'node:test'
 import { startEnsemble } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { ZooKeeper as PlainZooKeeper } from '../../src/index.ts'
-import { nodeWorld, type StateChange, ZooKeeper } from '../../src/node/index.ts'
+import { type StateChange, ZooKeeper } from '../../src/node/index.ts'
+import { nodeWorld } from '../../src/node/node-world.ts'
 
 const timeout = 60_000
 

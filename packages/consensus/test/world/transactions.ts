@@ -4,12 +4,12 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
-import { textTransaction } from '../../../testkit/src/consensus-compliance/text-transaction.ts'
+import { textTransaction } from '../../../testkit/test/consensus-compliance/suite/text-transaction.ts'
 
 export {
   textOf,
   textTransaction,
-} from '../../../testkit/src/consensus-compliance/text-transaction.ts'
+} from '../../../testkit/test/consensus-compliance/suite/text-transaction.ts'
 
 /** Zxids, named after their epoch and counter. */
 export const [z11, z12, z13, z14, z15] = [1, 2, 3, 4, 5].map((counter) => makeZxid(1, counter))

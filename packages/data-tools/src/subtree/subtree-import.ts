@@ -1,5 +1,6 @@
 /** Creates the nodes of an export. The whole file is validated before anything is written. */
-import { type Acl, childPath, openAcl, ZooKeeperError } from '@quorate/client'
+import { type Acl, openAcl, ZooKeeperError } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { hasCode } from '@quorate/client/zookeeper-error'
 import { parentOf } from '@quorate/protocol/client/path-relations'
 import { counted, type Messages, reasonOf, type Reporter } from '../reporting.ts'

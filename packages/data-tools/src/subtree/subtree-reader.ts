@@ -1,5 +1,6 @@
 /** Reads a subtree depth first, in sorted order, with a bounded number of requests in flight. It is not an atomic view. */
-import { childPath, type NodeType, ZooKeeperError } from '@quorate/client'
+import { type NodeType, ZooKeeperError } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { unless } from '@quorate/client/zookeeper-error'
 import { reasonOf } from '../reporting.ts'
 import { sequenceOf } from '../undo/node-states.ts'

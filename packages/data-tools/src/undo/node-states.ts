@@ -1,5 +1,6 @@
 /** The two states that an undo compares, and the reading of the present one. */
-import { type Acl, childPath, type Stat, type ZooKeeper } from '@quorate/client'
+import type { Acl, Stat, ZooKeeper } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { hasCode, unless } from '@quorate/client/zookeeper-error'
 import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol/client/node-type'
 import { parentOf } from '@quorate/protocol/client/path-relations'

@@ -3,7 +3,8 @@
  * so a temporary child is created and deleted within one transaction. A Quorate leader needs that once (ADR 52), and any other leader once
  * for each missing number.
  */
-import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
+import { openAcl, ZooKeeperError } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { sequenceMarker } from '@quorate/tree/prepare/sequential-path'
 import { type Client, sequenceOf } from './node-states.ts'
 

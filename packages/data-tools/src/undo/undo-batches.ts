@@ -1,5 +1,6 @@
 /** Turns steps into multis, and splits those that are too long or have failed. */
-import { childPath, openAcl, type Stat } from '@quorate/client'
+import { openAcl, type Stat } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
 import type { MultiOp } from '@quorate/protocol/client/multi-records'
 import { OpCode } from '@quorate/protocol/client/op-code'

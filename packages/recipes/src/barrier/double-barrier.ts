@@ -10,7 +10,8 @@
  * Layout: as in Curator's DistributedDoubleBarrier and kazoo's DoubleBarrier, one node per member, and `ready` once the barrier has opened.
  * The last member to leave removes `ready`. Until then, late members pass straight through.
  */
-import { type CallOptions, type Change, childPath } from '@quorate/client/core'
+import type { CallOptions, Change } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { ensureNode } from '../foundation/container.ts'
 import { untilDeleted } from '../foundation/deletion-watches.ts'

@@ -15,11 +15,11 @@ import {
   type CallOptions,
   type CodecChoice,
   type ValueCodec,
-  valueCodecOf,
   type ValueOf,
   ZooKeeperError,
   type Zxid,
 } from '@quorate/client/core'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { callerOf } from '@quorate/client/calls/caller'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'

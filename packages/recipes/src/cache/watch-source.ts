@@ -4,7 +4,8 @@
  * Watch events carry no values, so each event causes a read of the node. {@link NodeReader} decides which reads cover an event. After a
  * connection loss everything is read again.
  */
-import { childPath, type WatchedChange, type WatchStream, type Zxid } from '@quorate/client/core'
+import type { WatchedChange, WatchStream, Zxid } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { parentOf } from '../foundation/container.ts'
 import { recheck } from '../foundation/rechecks.ts'
 import type { LocalCopy } from './local-copy.ts'

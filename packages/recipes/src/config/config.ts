@@ -11,12 +11,12 @@
  */
 import {
   type CallOptions,
-  childPath,
   type Schema,
   type ValueCodec,
-  valueCodecOf,
   ZooKeeperError,
 } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'

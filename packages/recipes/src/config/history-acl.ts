@@ -4,7 +4,8 @@
  * 1. The parent holds no value, and follows every change.
  * 2. A version keeps its ACL unless that grants more than the node's. It never becomes readable to all: it may hold a former secret.
  */
-import { type Acl, childPath, Perms } from '@quorate/client/core'
+import { type Acl, Perms } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import {
   changeAcl,

@@ -1,5 +1,6 @@
 /** Counters that several processes update atomically (Curator's DistributedAtomicInteger and -Long, kazoo's Counter). */
-import { type CallOptions, type ValueCodec, valueCodecOf } from '@quorate/client/core'
+import type { CallOptions, ValueCodec } from '@quorate/client/core'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { type AtomicOptions, AtomicValue, type Changed } from './atomic-value.ts'
 import { int32Codec, int64Codec, textNumberCodec, withInitial } from './number-codecs.ts'

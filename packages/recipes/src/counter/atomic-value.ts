@@ -1,13 +1,13 @@
 /** A value that several processes update by compare-and-set, with retries on conflict (Curator's DistributedAtomicValue). */
-import {
-  type CallOptions,
-  type Clock,
-  type CodecChoice,
-  type Stat,
-  type ValueCodec,
-  valueCodecOf,
-  type ValueOf,
+import type {
+  CallOptions,
+  Clock,
+  CodecChoice,
+  Stat,
+  ValueCodec,
+  ValueOf,
 } from '@quorate/client/core'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { decodeValue, encodeValue } from '../foundation/coded-value.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'

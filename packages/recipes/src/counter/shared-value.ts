@@ -1,11 +1,6 @@
 /** A value that several processes watch and update (Curator's SharedValue and SharedCount). Rapid changes may be reported as one. */
-import {
-  type CallOptions,
-  type CodecChoice,
-  type ValueCodec,
-  valueCodecOf,
-  type ValueOf,
-} from '@quorate/client/core'
+import type { CallOptions, CodecChoice, ValueCodec, ValueOf } from '@quorate/client/core'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'

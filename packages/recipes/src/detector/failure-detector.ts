@@ -8,7 +8,8 @@
  *    While the ensemble does not answer, no member could have written a heartbeat either.
  * 4. A leader change pauses all members' heartbeats without disconnecting this process, so the silence before it does not count.
  */
-import { type Alarm, type CallOptions, childPath, type Clock } from '@quorate/client/core'
+import type { Alarm, CallOptions, Clock } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { lenientText } from '@quorate/client/codecs/value-codec'
 import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'

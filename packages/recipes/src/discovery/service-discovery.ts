@@ -2,7 +2,8 @@
  * Service discovery in the layout of Curator's x-discovery. A service registers an instance, which lasts as long as its session. A consumer
  * selects instances through a provider.
  */
-import { type CallOptions, childPath, type Schema, type ValueCodec } from '@quorate/client/core'
+import type { CallOptions, Schema, ValueCodec } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { childNamed } from '../foundation/container.ts'
@@ -150,11 +151,6 @@ export class Registration<P> implements AsyncDisposable {
   /** Whether the instance's node exists, as far as this process knows. */
   get isRegistered(): boolean {
     return this.#node.exists
-  }
-
-  /** @deprecated Use {@link isRegistered}. */
-  get isThere(): boolean {
-    return this.isRegistered
   }
 
   /** Changes fields of the instance. For example, `{ enabled: false }` takes it out of service. */

@@ -1,5 +1,6 @@
 /** A service instance in the JSON format of Curator's x-discovery. Each has one node, `<base>/<service>/<id>`. */
-import { type Schema, type ValueCodec, valueCodecOf, type World } from '@quorate/client/core'
+import type { Schema, ValueCodec, World } from '@quorate/client/core'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 
 /**
  * Curator's instance types. Dynamic instances end with their session; STATIC and PERMANENT ones

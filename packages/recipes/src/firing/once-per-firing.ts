@@ -8,11 +8,11 @@
  */
 import {
   type CallOptions,
-  childPath,
   type ClientCodec,
   type ZooKeeper,
   ZooKeeperError,
 } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { ofType, OptionTable } from '@quorate/client/arguments/option-check'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'

@@ -2,7 +2,8 @@
  * Creates the parents of a recipe's nodes. As in Curator, they are containers, which the server deletes once they become empty. A parent
  * can therefore disappear at any time, and a create below one must be retried.
  */
-import { childPath, ZooKeeperError } from '@quorate/client/core'
+import { ZooKeeperError } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { parentOf } from '@quorate/protocol/client/path-relations'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'

@@ -10,7 +10,8 @@
  * From then on numbers repeat and say nothing about order. The czxid still does, so it is read whenever such a number
  * appears. Quorate's counter wraps instead, but a client cannot tell which server chose a number.
  */
-import { type CallOptions, childPath, type Zxid } from '@quorate/client/core'
+import type { CallOptions, Zxid } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { BytesClient } from './bytes-client.ts'
 import { compareSequence, type Sequenced } from './sequence.ts'
 

@@ -8,13 +8,8 @@
  *    deleted, because no other client knows about it.
  * 3. A create that is cancelled at any point leaves no node behind while the session lives.
  */
-import {
-  childPath,
-  type CreateOptions,
-  type SessionId,
-  type Stat,
-  type Zxid,
-} from '@quorate/client/core'
+import type { CreateOptions, SessionId, Stat, Zxid } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { BytesClient } from './bytes-client.ts'
 import { ensureContainer, nameOf } from './container.ts'
 import type { Limit } from './limit.ts'

@@ -7,7 +7,8 @@
  * removal replaces that background work. If the node is a contender's, and its removal stays denied for a session timeout, the client
  * gives its session up, because nothing else frees that place.
  */
-import { type CallOptions, childPath, type Stat } from '@quorate/client/core'
+import type { CallOptions, Stat } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { callerOf } from '@quorate/client/calls/caller'
 import * as LockTimes from '@quorate/client/session/lock-times'
 import { type AbortSource, abortSource } from './abort-source.ts'

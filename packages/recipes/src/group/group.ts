@@ -116,11 +116,6 @@ export class GroupMember<V> extends Group<V> {
     return this.#node.exists
   }
 
-  /** @deprecated Use {@link isMember}. */
-  get isIn(): boolean {
-    return this.isMember
-  }
-
   /** Resolves when this member has joined and the members have been loaded. */
   override async ready(options: CallOptions = {}): Promise<void> {
     await Promise.all([this.#node.ready(options), super.ready(options)])

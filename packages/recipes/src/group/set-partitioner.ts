@@ -5,7 +5,8 @@
  * 1. An item belongs to one share at a time, because its lock is released only when that share is over.
  * 2. A share is over only when its owner requests the next one. `ended` signals when the owner should do that.
  */
-import { type CallOptions, childPath, ZooKeeperError } from '@quorate/client/core'
+import { type CallOptions, ZooKeeperError } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { type AbortSource, abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'

@@ -3,13 +3,8 @@
  *
  * Layout: Curator's LeaderSelector, a mutex with the id as data; with `layout: 'kazoo'` kazoo's Election.
  */
-import {
-  type CallOptions,
-  callOptionsOf,
-  type ClientCodec,
-  type ZooKeeper,
-  type Zxid,
-} from '@quorate/client/core'
+import type { CallOptions, ClientCodec, ZooKeeper, Zxid } from '@quorate/client/core'
+import { callOptionsOf } from '@quorate/client/calls/call'
 import { callRules } from '@quorate/client/arguments/call-options'
 import { OptionTable } from '@quorate/client/arguments/option-check'
 import { abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'

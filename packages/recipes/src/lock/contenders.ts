@@ -9,7 +9,8 @@
  *
  * Local reads suffice, because a listing made after the waiter's own create shows every earlier node.
  */
-import { childPath, type Zxid } from '@quorate/client/core'
+import type { Zxid } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { BytesClient } from '../foundation/bytes-client.ts'

@@ -7,7 +7,6 @@
  */
 import {
   type CallOptions,
-  callOptionsOf,
   type CodecOption,
   type ClientCodec,
   type CreateOptions,
@@ -19,6 +18,7 @@ import {
   type ZooKeeper,
   ZooKeeperError,
 } from '@quorate/client/core'
+import { callOptionsOf } from '@quorate/client/calls/call'
 import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { checkWatched } from '../foundation/deletion-watches.ts'

@@ -8,13 +8,8 @@
  * Each path is locked once even if it is listed repeatedly, as in a transfer from an account to itself. A second lock on the path would
  * wait for the first.
  */
-import {
-  type CallOptions,
-  childPath,
-  type ClientCodec,
-  type ZooKeeper,
-  type Zxid,
-} from '@quorate/client/core'
+import type { CallOptions, ClientCodec, ZooKeeper, Zxid } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { type AbortSource, abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'

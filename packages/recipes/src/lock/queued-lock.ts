@@ -81,8 +81,3 @@ export class QueuedLock<C extends ClientCodec> implements Lock<C> {
     return { parent: this.path, name, prefixOf, value, kinds: lockKinds, waitsFor }
   }
 }
-
-/** @deprecated Use {@link QueuedLock}. */
-export const LineLock: typeof QueuedLock = QueuedLock
-/** @deprecated Use {@link QueuedLock}. */
-export type LineLock<C extends ClientCodec> = QueuedLock<C>

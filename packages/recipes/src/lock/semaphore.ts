@@ -5,7 +5,8 @@
  * until the number of nodes there is within the limit. So only one client at a time waits for a lease to be released. The limit is not
  * stored on the servers, so all clients must pass the same one.
  */
-import { childPath, type CallOptions, type ClientCodec, type ZooKeeper } from '@quorate/client/core'
+import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { abortSource } from '../foundation/abort-source.ts'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { ensureContainer } from '../foundation/container.ts'

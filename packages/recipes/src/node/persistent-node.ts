@@ -15,9 +15,9 @@ import {
   type Stat,
   Perms,
   type ValueCodec,
-  valueCodecOf,
   type ValueOf,
 } from '@quorate/client/core'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { callerOf } from '@quorate/client/calls/caller'
 import type { Pin } from '@quorate/client/session/session-remains'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
@@ -136,11 +136,6 @@ export class PersistentNode<V> implements AsyncDisposable {
     throwIfFailed(this.#error)
     const isOwned = !this.#settings.mode.ephemeral || this.#owner === sessionOf(this.#zk)
     return this.#held !== undefined && isOwned
-  }
-
-  /** @deprecated Use {@link exists}. */
-  get isThere(): boolean {
-    return this.exists
   }
 
   /**

@@ -8,14 +8,14 @@
 import {
   type Acl,
   type CallOptions,
-  childPath,
   type CodecChoice,
   Perms,
   readAcl,
   type ValueCodec,
-  valueCodecOf,
   type ValueOf,
 } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import {
@@ -102,11 +102,6 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
   get exists(): boolean {
     throwIfFailed(this.#error)
     return this.#node.exists
-  }
-
-  /** @deprecated Use {@link exists}. */
-  get isThere(): boolean {
-    return this.exists
   }
 
   /** Resolves when the node exists. */

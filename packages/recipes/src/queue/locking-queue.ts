@@ -9,13 +9,13 @@
  */
 import {
   type CallOptions,
-  childPath,
   type CodecChoice,
   type Stat,
   type ValueCodec,
   type ValueOf,
   ZooKeeperError,
 } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { Signal } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'

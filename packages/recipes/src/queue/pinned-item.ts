@@ -11,7 +11,8 @@
  * So a consumer first creates an ephemeral child of the item, its pin, and deletes the pin and the item in one
  * transaction. While the pin exists, the item cannot have been replaced. The winner deletes the other consumers' pins.
  */
-import { childPath, ZooKeeperError, type Zxid } from '@quorate/client/core'
+import { ZooKeeperError, type Zxid } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import { unless } from '../foundation/outcome.ts'
 import { removeNode } from '../foundation/removal.ts'

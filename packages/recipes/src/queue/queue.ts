@@ -8,14 +8,9 @@
  * Layouts: without priorities ZooKeeper's own and Curator's SimpleDistributedQueue (`qn-NNNNNNNNNN`), with priorities
  * kazoo's Queue (`entry-PPP-NNNNNNNNNN`).
  */
-import {
-  type CallOptions,
-  childPath,
-  type CodecChoice,
-  type ValueCodec,
-  valueCodecOf,
-  type ValueOf,
-} from '@quorate/client/core'
+import type { CallOptions, CodecChoice, ValueCodec, ValueOf } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
+import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { callRules } from '@quorate/client/arguments/call-options'
 import { checkedOnUse, OptionTable } from '@quorate/client/arguments/option-check'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'

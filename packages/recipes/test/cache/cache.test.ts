@@ -5,11 +5,11 @@ import {
   type Clock,
   type Link,
   type LinkListener,
-  nodeWorld,
   type ServerAddress,
   type Transport,
   ZooKeeper,
 } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
 import { until } from '../../../../harness/wait.ts'
 import { type Cache, cache, type CacheChange } from '../../src/index.ts'

@@ -1,7 +1,7 @@
 /** What a cache does only on a server with the change stream, and how it switches between the stream and a watch. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { creatorAcl, openAcl, ZooKeeper, ZooKeeperError } from '@quorate/client/core'
 import { askToForget } from '@quorate/client/changes/undo-calls'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Link, nodeWorld, type World } from '@quorate/client'
+import type { Link, World } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper } from '@quorate/client/core'
 import { startServer } from '@quorate/testkit'
 import { Barrier } from '../../src/index.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, it } from 'node:test'
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { Limit } from '../../src/foundation/limit.ts'
 
 const { clock } = nodeWorld

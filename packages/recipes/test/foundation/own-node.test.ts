@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { describe, it } from 'node:test'
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'

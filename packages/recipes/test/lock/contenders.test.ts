@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { lockQueue, Mutex, queue, ReadWriteLock } from '../../src/index.ts'
+import { Mutex, queue, ReadWriteLock } from '../../src/index.ts'
+import { lockKinds } from '../../src/lock/lock-names.ts'
+import { inQueueOrder } from '../../src/lock/lock-queue.ts'
 import { exhaustedCounterCases } from '../support/exhausted-counter-cases.ts'
 import { apacheNumbering, intercepting, sequenceMax } from '../support/intercepting.ts'
 import { other, path, useTwoClients, zk } from '../support/shared-server.ts'
@@ -37,7 +39,7 @@ describe('with a sequence counter that stays at its limit', () => {
     const names = ['b-lock--2147483648', 'a-lock-2147483647']
     for (const name of names) await zk.create(`${path}/${name}`, name, { createParents: true })
     assert.deepEqual(
-      (await lockQueue(zk, path, names)).map(({ name }) => name),
+      (await inQueueOrder(zk, path, names, lockKinds)).map(({ name }) => name),
       names,
     )
     assert.deepEqual(
@@ -59,35 +61,12 @@ describe('with ordinary sequence numbers', () => {
     // The node, the watch on it, the listing and the removal.
     assert.deepEqual(calls.splice(0), ['createWithStat', 'children', 'children', 'delete'])
     const [holder] = await new Mutex(counted, `${path}/lock`).contenders()
-    await lockQueue(counted, path, [holder.path])
+    await inQueueOrder(counted, path, [holder.path], lockKinds)
     assert.deepEqual(calls.splice(0), ['children', 'get'])
     for (const value of ['a', 'b']) await queue(other, `${path}/queue`).put(value)
     assert.equal(await queue(counted, `${path}/queue`).take(), 'a')
     assert.deepEqual(calls, ['children', 'get', 'delete'])
   })
-})
-
-it('the holders of a queue are its first writer, or the readers before it', async () => {
-  for (const [kinds, holders] of [
-    [
-      ['__WRIT__', '__READ__'],
-      [true, false],
-    ],
-    [
-      ['__READ__', '__rlock__', '__lock__', '__READ__'],
-      [true, true, false, false],
-    ],
-  ] as const) {
-    const nodes = await lockQueue(
-      zk,
-      path,
-      kinds.map((kind, at) => `${kind}000000000${at}`),
-    )
-    assert.deepEqual(
-      nodes.map(({ isHolder }) => isHolder),
-      holders,
-    )
-  }
 })
 
 it('a lock without a node has no contenders', async () => {

@@ -1,5 +1,6 @@
 /** Node's world, which also tracks the pending timers, because each of them keeps a process alive. */
-import { type Alarm, nodeWorld, type World } from '@quorate/client'
+import type { Alarm, World } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 
 export class AlarmWorld implements World {
   readonly random = nodeWorld.random

@@ -1,5 +1,6 @@
 /** Node's world with a transport that breaks at a chosen moment of a conversation. */
-import { type Link, type LinkListener, nodeWorld, type World } from '@quorate/client'
+import type { Link, LinkListener, World } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 
 export class LossyWorld implements World {
   readonly clock = nodeWorld.clock

@@ -1,5 +1,6 @@
 /** Node's world for one client, whose connections go to the server that the test chooses. It records the client's requests and input. */
-import { type Link, type LinkListener, nodeWorld, type Tracer, type World } from '@quorate/client'
+import type { Link, LinkListener, Tracer, World } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 
 export class SteeredWorld implements World {
   readonly clock = nodeWorld.clock

@@ -1,5 +1,7 @@
 /** Both directions of the join protocol for one process, with the credentials that its configuration names. */
-import { type Link, nodeWorld, type TlsOptions, tlsTransport } from '@quorate/client'
+import type { Link, TlsOptions } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
+import { tlsTransport } from '@quorate/client/node/tls-transport'
 import { type AcceptorPorts, JoinAcceptor } from '@quorate/cluster/join/acceptor'
 import type { AddressChoice } from '@quorate/cluster/join/addresses'
 import { JoinCaller } from '@quorate/cluster/join/caller'

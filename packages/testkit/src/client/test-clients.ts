@@ -1,5 +1,7 @@
 /** The clients of one server or ensemble under test: they are returned connected, and closed with the server or ensemble. */
-import { type SaslOption, saslMechanism, type TlsOptions, tlsTransport } from '@quorate/client'
+import type { SaslOption, TlsOptions } from '@quorate/client'
+import { saslMechanism } from '@quorate/client/node/sasl-option'
+import { tlsTransport } from '@quorate/client/node/tls-transport'
 import {
   type CodecChoice,
   type SaslMechanism,

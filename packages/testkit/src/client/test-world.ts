@@ -4,8 +4,7 @@
  * 1. A paused client receives no data, timer or deferred callback. They are delivered in order when it resumes. As for a stopped
  *    process, its clock keeps running.
  */
-import { nodeWorld } from '@quorate/client'
-import { realTimeWorld } from '@quorate/client/node/node-world'
+import { nodeWorld, realTimeWorld } from '@quorate/client/node/node-world'
 import { wakeAfterConflict } from '@quorate/client/calls/call-budget'
 import {
   type Alarm,

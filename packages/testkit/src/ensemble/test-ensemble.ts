@@ -77,6 +77,7 @@ export class TestEnsemble implements AsyncDisposable {
   readonly #clients: TestClients
   readonly #reserved: ReservedPorts
 
+  /** @internal */
   static async start(size: number, options: StartEnsembleOptions): Promise<TestEnsemble> {
     checkSize(size, options)
     for (let attempt = 1; ; attempt++) {
@@ -233,11 +234,6 @@ export class TestEnsemble implements AsyncDisposable {
    */
   dropConnections(client?: AnyZooKeeper): void {
     this.#clients.cut(client)
-  }
-
-  /** @deprecated Use {@link dropConnections}. */
-  cutConnections(client?: AnyZooKeeper): void {
-    this.dropConnections(client)
   }
 
   /**

@@ -15,6 +15,7 @@ import {
   type Settings,
 } from '../server/server-settings.ts'
 
+/** @internal */
 export interface TestMemberParts {
   readonly id: number
   readonly isObserver: boolean
@@ -35,7 +36,7 @@ export class TestMember extends HostedServer {
   readonly #machine: MemoryMachine
   #seen: { readonly config: Uint8Array | undefined; readonly membership: Membership } | undefined
 
-  /** Creates a stopped member. Use `startEnsemble` instead. */
+  /** Creates a stopped member. @internal */
   constructor(parts: TestMemberParts) {
     const { id, network, clients, port, log } = parts
     const machine = new MemoryMachine({ connect: (to, how) => network.connect(id, to, how) })

@@ -1,5 +1,5 @@
 /** A server and its clients without sockets, on a virtual clock that the test advances. */
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import type { Transport, World } from '@quorate/client/core'
 import { DiskFullSupervisor } from '@quorate/server/lifecycle/disk-full-supervisor'
 import type { LogSink } from '@quorate/server/logging/server-log'
@@ -49,7 +49,7 @@ export async function startInMemoryServer(
 export class InMemoryServer extends TestServer {
   readonly #host: PipeHost
 
-  /** Creates a stopped server. Use {@link startInMemoryServer} instead. */
+  /** Creates a stopped server. @internal */
   constructor(options: StartInMemoryServerOptions) {
     const host = new PipeHost(options)
     super(host.parts)

@@ -14,6 +14,7 @@ import type { MemoryMachine } from '../disk/memory-machine.ts'
 import type { AdminPort } from './admin-port.ts'
 import { loopback } from './server-settings.ts'
 
+/** @internal */
 export interface HostedServerParts {
   readonly clients: TestClients
   readonly machine: MemoryMachine
@@ -49,6 +50,7 @@ export class HostedServer {
   /** Starts and stops run one at a time. */
   #lastOperation: Promise<unknown> = Promise.resolve()
 
+  /** @internal */
   protected constructor(parts: HostedServerParts) {
     this.#parts = parts
     this.#address = { host: loopback, port: parts.port }
@@ -159,11 +161,6 @@ export class HostedServer {
   /** Removes the faults injected by {@link slowDisk} and {@link failDisk}. */
   repairDisk(): void {
     this.#parts.machine.repair()
-  }
-
-  /** @deprecated Use {@link repairDisk}. */
-  mendDisk(): void {
-    this.repairDisk()
   }
 
   async #stop(options?: StopOptions): Promise<void> {

@@ -75,7 +75,7 @@ export class TestServer extends HostedServer implements AsyncDisposable {
   readonly #clients: TestClients
   readonly #reserved: ReservedPorts | undefined
 
-  /** Creates a stopped server. Use {@link startServer} instead. */
+  /** Creates a stopped server. @internal */
   constructor(parts: HostedServerParts & { readonly reserved?: ReservedPorts }) {
     super(parts)
     this.#clients = parts.clients
@@ -106,11 +106,6 @@ export class TestServer extends HostedServer implements AsyncDisposable {
    */
   dropConnections(client?: AnyZooKeeper): void {
     this.#clients.cut(client)
-  }
-
-  /** @deprecated Use {@link dropConnections}. */
-  cutConnections(client?: AnyZooKeeper): void {
-    this.dropConnections(client)
   }
 
   /**

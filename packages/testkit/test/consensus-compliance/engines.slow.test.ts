@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusCompliance } from '@quorate/testkit'
+import { consensusCompliance } from './suite/consensus-compliance.ts'
 import { type EngineVariant, memoryEngine } from './memory-engine.ts'
 
 const variants: readonly EngineVariant[] = [

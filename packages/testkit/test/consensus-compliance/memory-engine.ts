@@ -2,7 +2,12 @@
 import type { EngineName } from '@quorate/consensus/engine/engine'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { ZabOptions } from '@quorate/consensus/zab/zab-ports'
-import type { EngineEnsemble, EngineHost, EngineUnderTest, EnsemblePlan } from '@quorate/testkit'
+import type {
+  EngineEnsemble,
+  EngineHost,
+  EngineUnderTest,
+  EnsemblePlan,
+} from './suite/engine-ensemble.ts'
 import { membershipOf } from '../../../consensus/test/world/memberships.ts'
 import { MemoryEnsemble } from '../../../consensus/test/world/memory-ensemble.ts'
 import type { MemoryHistory } from '../../../consensus/test/world/memory-history.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ComplianceViolation, consensusCompliance } from '@quorate/testkit'
+import { ComplianceViolation } from './suite/agreement.ts'
+import { consensusCompliance } from './suite/consensus-compliance.ts'
 import { wrongEngines } from './wrong-engines.ts'
 
 for (const { engine, fails } of wrongEngines) {

@@ -6,7 +6,7 @@ import type {
   LearnerTerm,
   Proposal,
 } from '@quorate/consensus/engine/terms'
-import type { EngineHost, EngineUnderTest } from '@quorate/testkit'
+import type { EngineHost, EngineUnderTest } from './suite/engine-ensemble.ts'
 import { MemoryHistory } from '../../../consensus/test/world/memory-history.ts'
 import { memoryEngine } from './memory-engine.ts'
 

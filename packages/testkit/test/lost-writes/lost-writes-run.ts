@@ -5,7 +5,7 @@
  * 1. No write is rejected with an unknown outcome.
  * 2. Each write is applied once, in the order of the calls, and gets its own result.
  */
-import { nodeWorld } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client/core'
 import { type Cut, TcpProxy } from '../../../../harness/tcp-proxy.ts'
 import { startEnsemble, type TestEnsemble } from '../../src/index.ts'

@@ -1,6 +1,7 @@
 /** The thread's side of `job-thread.ts`. It posts a port for each connection that it needs, and then its answer. */
 import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
-import { nodeWorld, type Transport, ZooKeeperError } from '@quorate/client'
+import { type Transport, ZooKeeperError } from '@quorate/client'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper } from '@quorate/client/core'
 import { CodedError } from '@quorate/protocol/platform/coded-error'
 

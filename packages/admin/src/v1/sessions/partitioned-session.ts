@@ -1,5 +1,5 @@
 /** Completes the view of a session on a partitioned server, whose root group has only a part of its ephemeral nodes and watches. */
-import { childPath } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { unless } from '@quorate/client/zookeeper-error'
 import { pathProblem } from '@quorate/protocol/client/path'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'

@@ -1,5 +1,5 @@
 /** One page of a node's children: each with its Stat, or only their names. */
-import { childPath } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { firstIndex } from '@quorate/protocol/platform/binary-search'
 import {
   type ChildNames,

@@ -1,5 +1,5 @@
 /** Finds text in the names and values of a subtree. */
-import { childPath } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { SearchMatch, SearchQuery, SearchResult } from '../contract/search.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { bufferOf, ifReadable } from './node-json.ts'

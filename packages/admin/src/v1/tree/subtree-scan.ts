@@ -1,5 +1,6 @@
 /** A bounded, breadth-first scan of a subtree in the user's session. It does not enter a node that the user may not read. */
-import { childPath, type Stat, ZooKeeperError } from '@quorate/client'
+import { type Stat, ZooKeeperError } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { unless } from '@quorate/client/zookeeper-error'
 import type { Scan } from '../contract/search.ts'
 import type { UserClient } from '../users/user-client.ts'

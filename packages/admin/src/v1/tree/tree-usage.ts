@@ -3,7 +3,8 @@
  * No measure of a subtree exceeds that of its parent, so the largest subtrees always include their ancestors.
  */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { childPath, ZooKeeperError } from '@quorate/client'
+import { ZooKeeperError } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { Scan } from '../contract/search.ts'
 import type { SubtreeUsage, TreeUsage, TreeUsageQuery } from '../contract/tree-usage.ts'
 import type { UserClient } from '../users/user-client.ts'

@@ -1,5 +1,6 @@
 /** Commands that read nodes: get, ls, stat, getAllChildrenNumber, getEphemerals. */
-import { childPath, type ChildrenPage, type Stat, ZooKeeperError } from '@quorate/client'
+import { type ChildrenPage, type Stat, ZooKeeperError } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { unless } from '@quorate/client/zookeeper-error'
 import type { Client, Command, CommandContext } from '../command.ts'
 import { CommandError } from '../command-error.ts'

@@ -1,5 +1,5 @@
 /** Finds locks, semaphores and elections by the names of their nodes, and describes their clients. */
-import { childPath } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import { lockKinds } from '@quorate/recipes/lock/lock-names'
 import { inQueueOrder } from '@quorate/recipes/lock/lock-queue'
 import type { Lock, LockContender, LockList, LocksQuery } from '../../contract/locks.ts'

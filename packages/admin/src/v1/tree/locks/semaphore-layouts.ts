@@ -5,7 +5,7 @@
  *     kazoo                 PATH-__lock__/<uuid>__lock__N     PATH/<uuid>
  */
 import { posix } from 'node:path'
-import { childPath } from '@quorate/client'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { Sequenced } from '@quorate/recipes/foundation/sequence'
 import { lockKinds } from '@quorate/recipes/lock/lock-names'
 import { inQueueOrder } from '@quorate/recipes/lock/lock-queue'
