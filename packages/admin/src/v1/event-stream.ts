@@ -2,7 +2,6 @@
 import { once, setMaxListeners } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import type { FastifyReply } from 'fastify'
-import type { z } from 'zod'
 import { requireGrants } from '../access/access.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
@@ -11,12 +10,6 @@ import { translateError, treeError } from './tree/tree-error.ts'
 /** Shorter than the idle timeout of the admin port and of common proxies. */
 const heartbeatMs = 15_000
 const accessCheckMs = 500
-
-/** Describes such a reply in the OpenAPI document. */
-export function eventResponse(schema: z.ZodType): object {
-  const description = 'Server-sent events. The data of each event has this schema.'
-  return { 200: { description, content: { 'text/event-stream': { schema } } } }
-}
 
 /** @throws HttpError BUSY if the server has no memory for another stream */
 export function checkStreamMemory(app: AdminApp, context: AdminContext): void {

@@ -15,6 +15,7 @@ import { registerReload } from './maintenance/reload-routes.ts'
 import { registerMaintenance } from './maintenance/routes.ts'
 import { registerSettings } from './maintenance/settings-routes.ts'
 import { registerPartitions } from './partitions/routes.ts'
+import { serve } from './serve-route.ts'
 import { registerTree } from './tree/routes.ts'
 import { registerSessions } from './sessions/routes.ts'
 import { registerSubtrees } from './subtree/routes.ts'
@@ -23,7 +24,6 @@ import { registerUndo } from './undo/routes.ts'
 import { Users } from './users/users.ts'
 import { requireUser } from '../access/access.ts'
 import { grantsOf, needsGrants } from '../access/grants.ts'
-import { whoAmISchema } from './contract/identity.ts'
 
 export async function registerV1(app: AdminApp, context: AdminContext): Promise<void> {
   app.setValidatorCompiler(validatorCompiler)
@@ -60,8 +60,7 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
 
 /** Reports who the user is. It opens no session, so logging in works without a quorum. */
 function registerIdentity(app: AdminApp, context: AdminContext): void {
-  const summary = 'Check the credentials, and list their identities'
-  app.get('/v1/whoami', { schema: { summary, response: { 200: whoAmISchema } } }, (request) => {
+  serve(app, 'GET /v1/whoami', (request) => {
     const user = requireUser(request)
     const { identities, isAdministrator } = user
     const superDigest = context.superDigest()

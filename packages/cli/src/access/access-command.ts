@@ -1,22 +1,25 @@
 /** What the subcommands of `quorate users` and `quorate grants` share. */
+import {
+  type AccessRequest,
+  asDryRun,
+  needsConfirmation,
+} from '@quorate/admin/v1/client/access-change'
 import type { AccessChange } from '@quorate/admin/v1/contract/access'
 import { counted } from '@quorate/protocol/platform/message-parts'
 import { printableJson, printableText } from '@quorate/log/tools/printable-text'
-import { type CommandEntry, defineCommand, type Failure } from '../arguments/command.ts'
+import { type CommandEntry, defineCommand } from '../arguments/command.ts'
 import type { OptionSpecs, Syntax, Values } from '../arguments/syntax.ts'
-import { DataToolError } from '../backup/data-tool-error.ts'
-import type { AdminRequest } from '../connection/admin-request.ts'
-import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { callApi } from '../connection/admin-api.ts'
+import type { AdminServer } from '../connection/admin-request.ts'
+import { adminOptions, adminTargetOf, adminServerOf } from '../connection/admin-target.ts'
 import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { confirm, isAttended } from '../terminal/confirmation.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { printLines, type TextOutput, unlessClosed } from '../terminal/text-output.ts'
-import { callApi } from '../traffic/api-call.ts'
 import { changeLines } from './impact-lines.ts'
 
 export interface Call {
-  /** For `/v1/access`. */
-  readonly request: AdminRequest
+  readonly server: AdminServer
   readonly isJson: boolean
   readonly isDryRun: boolean
   /** Whether a person can, and wants to, confirm a change. */
@@ -65,82 +68,44 @@ export function subcommand<const O extends OptionSpecs>(spec: Subcommand<O>): Co
         const missing = names[operands.length]
         if (missing?.startsWith('[') === false) throw new Error(`${missing} is missing`)
         spec.check?.(operands, values)
-        return { target: adminTargetOf(values, given, '/v1/access'), operands, values }
+        return { target: adminTargetOf(values, given), operands, values }
       },
     },
     async ({ target, operands, values }, messages, output) => {
-      const request = await requestTo(target, messages)
+      const server = await adminServerOf(target, messages)
       const { json: isJson, 'dry-run': isDryRun, yes } = values
       const mayAsk = !yes && !isJson && isAttended()
-      return spec.run({ request, isJson, isDryRun, mayAsk, messages, output }, operands, values)
+      return spec.run({ server, isJson, isDryRun, mayAsk, messages, output }, operands, values)
     },
   )
   return { summary: spec.summary, load: async () => ({ run }) }
 }
 
-export function requestFor({ request }: Call, resource: string): AdminRequest {
-  return { ...request, url: new URL(`/v1/access/${resource}`, request.url) }
-}
-
-export interface Change {
-  readonly method: NonNullable<AdminRequest['method']>
-  readonly resource: string
-  readonly input: object
-}
-
-export function sendChange(
-  call: Call,
-  { method, resource, input }: Change,
-  flags?: { readonly dryRun: true },
-): Promise<AccessChange> {
-  const request = { ...requestFor(call, resource), method }
-  return method === 'DELETE'
-    ? callApi<AccessChange>(request, 'warnings', { ...input, ...flags })
-    : callApi<AccessChange>({ ...request, body: { ...input, ...flags } }, 'warnings')
-}
-
 /** Makes a change, and prints its result. */
-export async function change(
-  call: Call,
-  method: Change['method'],
-  resource: string,
-  input: object,
-): Promise<number> {
-  const wanted = { method, resource, input }
+export async function change(call: Call, wanted: AccessRequest): Promise<number> {
   const exitCode = await review(call, wanted)
-  if (exitCode === undefined) printResult(call, await sendChange(call, wanted))
+  if (exitCode === undefined) printResult(call, await callApi(call.server, wanted.route, wanted))
   return exitCode ?? 0
 }
 
 /** Prints a dry run, or asks if clients may be cut off. @returns the exit code, or undefined if the change is to be made */
-export async function review(call: Call, wanted: Change): Promise<number | undefined> {
+export async function review(call: Call, wanted: AccessRequest): Promise<number | undefined> {
   if (!call.isDryRun && !call.mayAsk) return undefined
-  let answer: AccessChange
-  try {
-    answer = await sendChange(call, wanted, { dryRun: true })
-  } catch (error) {
-    const { code, message } = error as Failure
-    if (code !== 'INVALID_REQUEST' || !message.includes('dryRun')) throw error
-    if (!call.isDryRun) return undefined
-    throw new DataToolError(
-      'ADMIN_REQUEST_UNSUPPORTED',
-      'This server runs an earlier release, which has no dry runs. Upgrade it.',
-    )
-  }
-  const { clients, gaps } = answer.impact!
+  const answer = await callApi(call.server, wanted.route, asDryRun(wanted))
+  const impact = answer.impact!
   if (call.isDryRun) {
     const lead = printableText(
       `Dry run, so nothing has changed. The result would be: ${answer.message}`,
     )
     print(call, answer, [
       lead,
-      ...(clients.length > 0 ? [] : ['No live session is affected.']),
+      ...(impact.clients.length > 0 ? [] : ['No live session is affected.']),
       ...changeLines(answer),
     ])
     for (const warning of answer.warnings) call.messages.warn(warning)
     return 0
   }
-  if (gaps.length === 0 && clients.every(({ effect }) => effect === 'expiring')) return undefined
+  if (!needsConfirmation(impact)) return undefined
   printEffect(call, answer)
   if (await confirm('Make this change?')) return undefined
   call.messages.warn('Nothing has changed.')
@@ -156,13 +121,13 @@ export function printResult(call: Call, answer: AccessChange): void {
 
 /** Writes to the standard error, because scripts read the standard output. */
 export function printEffect(
-  { isJson, output, messages, request }: Call,
+  { isJson, output, messages, server }: Call,
   answer: AccessChange,
 ): void {
   for (const warning of answer.warnings) messages.warn(warning)
   if (isJson) return
   for (const line of changeLines(answer)) unlessClosed(() => output.notice(line))
-  if (answer.undo !== undefined) warnOfIgnoredChroot(request.connectString, messages)
+  if (answer.undo !== undefined) warnOfIgnoredChroot(server.connectString, messages)
 }
 
 /** @param lines already escaped */

@@ -1,6 +1,6 @@
 /** `quorate grants` and its subcommands. */
 import type {
-  Access,
+  AccessMode,
   AccessReport,
   GrantKey,
   GrantProposal,
@@ -8,10 +8,11 @@ import type {
 import { counted } from '@quorate/protocol/platform/message-parts'
 import { printableText, shellWord } from '@quorate/log/tools/printable-text'
 import { type Command, defineListingGroup } from '../arguments/command.ts'
+import { callApi } from '../connection/admin-api.ts'
 import { ChrootPaths, warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { alignedLines } from '../status/columns.ts'
-import { callApi, silentMembers } from '../traffic/api-call.ts'
-import { type Call, change, print, requestFor, subcommand } from './access-command.ts'
+import { silentMembers } from '../traffic/silent-members.ts'
+import { type Call, change, print, subcommand } from './access-command.ts'
 import { clientLines } from './impact-lines.ts'
 
 const meaningByMode = {
@@ -27,12 +28,12 @@ const list = subcommand({
   description: 'Lists the grants, and shows whether they are enforced.',
   example: '--server zk1:2181',
   async run(call) {
-    const { mode, grants } = await callApi<Access>(call.request, 'grants')
+    const { mode, grants } = await callApi(call.server, 'GET /v1/access')
     const rows = grants.map(({ subject, path, allow }) => [subject, path, allow])
     const table = alignedLines([['SUBJECT', 'PATH', 'ALLOW'], ...rows])
     const lines = rows.length > 0 ? table : ['There are no grants.']
     print(call, { mode, grants }, [...lines, '', meaningByMode[mode]])
-    warnOfIgnoredChroot(call.request.connectString, call.messages)
+    warnOfIgnoredChroot(call.server.connectString, call.messages)
   },
 })
 
@@ -55,7 +56,10 @@ a user, role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone.`,
     if (allow === undefined) throw new Error('Give --allow read or --allow write')
   },
   run: (call, operands, { allow }) =>
-    change(call, 'PUT', 'grants', { ...keyOf(call, operands), allow }),
+    change(call, {
+      route: 'PUT /v1/access/grants',
+      body: { ...keyOf(call, operands), allow: allow! },
+    }),
 })
 
 const remove = subcommand({
@@ -64,7 +68,8 @@ const remove = subcommand({
   description: 'Removes a grant. Name it as "quorate grants" lists it, without any chroot.',
   operands: ['SUBJECT', 'PATH'],
   example: 'orders /orders',
-  run: (call, operands) => change(call, 'DELETE', 'grants', keyOf(call, operands)),
+  run: (call, operands) =>
+    change(call, { route: 'DELETE /v1/access/grants', query: keyOf(call, operands) }),
 })
 
 const showOrSetMode = subcommand({
@@ -81,8 +86,9 @@ always apply.`,
       throw new Error(`Invalid mode "${mode}": expected off, report or enforce`)
   },
   async run(call, [wanted]) {
-    if (wanted !== undefined) return change(call, 'PUT', 'mode', { mode: wanted })
-    const { mode } = await callApi<Access>(call.request, 'mode')
+    if (wanted !== undefined)
+      return change(call, { route: 'PUT /v1/access/mode', body: { mode: wanted as AccessMode } })
+    const { mode } = await callApi(call.server, 'GET /v1/access')
     return print(call, { mode }, [printableText(mode)])
   },
 })
@@ -97,7 +103,7 @@ requests can cause a proposal. In the NEED column, "probe" means that a client c
 whether a node exists, and "parent" means that it created an empty node.`,
   example: '--server zk1:2181',
   async run(call) {
-    const answer = await callApi<AccessReport>(requestFor(call, 'report'), 'refusals')
+    const answer = await callApi(call.server, 'GET /v1/access/report')
     const { mode, refusals, proposals, omittedCount, impact } = answer
     const rows = refusals.map((it) => [
       it.subject,
@@ -120,7 +126,7 @@ whether a node exists, and "parent" means that it created an empty node.`,
     if (silent) warn(`${silent}, so the report may be incomplete.`)
     for (const gap of impact?.gaps ?? []) warn(gap)
     if (omittedCount > 0) warn(`${counted(omittedCount, 'refusal')} did not fit into the report.`)
-    warnOfIgnoredChroot(call.request.connectString, call.messages)
+    warnOfIgnoredChroot(call.server.connectString, call.messages)
   },
 })
 
@@ -132,8 +138,8 @@ export const run: Command = defineListingGroup({
   commands: { list, add, remove, mode: showOrSetMode, report },
 })
 
-function keyOf({ request }: Call, [subject, path]: readonly string[]): GrantKey {
-  return { subject: subject!, path: new ChrootPaths(request).toServer(path!) }
+function keyOf({ server }: Call, [subject, path]: readonly string[]): GrantKey {
+  return { subject: subject!, path: new ChrootPaths(server).toServer(path!) }
 }
 
 function coverageLines({ coverage = [] }: AccessReport): string[] {

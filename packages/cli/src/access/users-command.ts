@@ -1,17 +1,19 @@
 /** `quorate users` and its subcommands. */
 import { fstatSync, rmSync } from 'node:fs'
-import type { Access, AccessChange, NewUser, UserChange } from '@quorate/admin/v1/contract/access'
+import type { AccessRequest } from '@quorate/admin/v1/client/access-change'
+import type { ApiError } from '@quorate/admin/v1/client/api-error'
+import type { AccessChange } from '@quorate/admin/v1/contract/access'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { generatePassword } from '@quorate/server/secrets/administrator'
-import { type Command, defineListingGroup, type Failure } from '../arguments/command.ts'
+import { type Command, defineListingGroup } from '../arguments/command.ts'
 import { duration } from '../arguments/duration.ts'
 import type { Values } from '../arguments/syntax.ts'
 import { PrivateFile } from '../backup/private-file.ts'
+import { callApi } from '../connection/admin-api.ts'
 import { unusableFile } from '../connection/connection-error.ts'
 import { readPassword } from '../connection/security-sources.ts'
 import { alignedLines } from '../status/columns.ts'
-import { callApi, mayHaveApplied } from '../traffic/api-call.ts'
 import {
   type Call,
   change,
@@ -19,7 +21,6 @@ import {
   printEffect,
   printResult,
   review,
-  sendChange,
   subcommand,
 } from './access-command.ts'
 
@@ -46,7 +47,7 @@ const list = subcommand({
   description: 'Lists the users with their roles, and the revoked identities.',
   example: '--server zk1:2181',
   async run(call) {
-    const { users, revocations } = await callApi<Access>(call.request, 'users')
+    const { users, revocations } = await callApi(call.server, 'GET /v1/access')
     const rows = users.map((it) => [it.name, it.roles.join(',') || null, it.oldPasswordUntil])
     const head = ['USER', 'ROLES', 'OLD PASSWORD UNTIL']
     print(call, { users, revocations }, [
@@ -70,7 +71,10 @@ disconnected.`,
   example: 'orders --password-file orders.txt',
   check: (_, files) => checkPasswordFiles(files),
   run: (call, [name], { role, ...files }) =>
-    setPassword(call, 'POST', files, (password) => ({ name: name!, password, roles: [...role] })),
+    setPassword(call, files, (password) => ({
+      route: 'POST /v1/access/users',
+      body: { name: name!, password, roles: [...role] },
+    })),
 })
 
 const rotate = subcommand({
@@ -92,9 +96,9 @@ expire the old password early, run the command again with the new one in --passw
   example: 'orders --keep-old 1h',
   check: (_, files) => checkPasswordFiles(files),
   run: (call, [name], { 'keep-old': keepOldMs, ...files }) =>
-    setPassword(call, 'PATCH', files, (password) => ({
-      name: name!,
-      rotation: { password, keepOldMs },
+    setPassword(call, files, (password) => ({
+      route: 'PATCH /v1/access/users',
+      body: { name: name!, rotation: { password, keepOldMs } },
     })),
 })
 
@@ -110,7 +114,8 @@ const roles = subcommand({
     if (names.length === 0 && !none) throw new Error('Give a ROLE, or --none to remove all roles')
     if (names.length > 0 && none) throw new Error('Give a ROLE or --none, but not both')
   },
-  run: (call, [name, ...names]) => change(call, 'PATCH', 'users', { name, roles: names }),
+  run: (call, [name, ...names]) =>
+    change(call, { route: 'PATCH /v1/access/users', body: { name: name!, roles: names } }),
 })
 
 const remove = subcommand({
@@ -121,7 +126,7 @@ const remove = subcommand({
   options: endOption,
   example: 'orders --end-sessions',
   run: (call, [name], { 'end-sessions': endSessions }) =>
-    change(call, 'DELETE', 'users', { name, endSessions }),
+    change(call, { route: 'DELETE /v1/access/users', query: { name: name!, endSessions } }),
 })
 
 const revoke = subcommand({
@@ -134,7 +139,7 @@ sasl:PRINCIPAL. Give the whole name, as "quorate top" shows it.`,
   options: endOption,
   example: 'x509:CN=orders,O=Example',
   run: (call, [subject], { 'end-sessions': endSessions }) =>
-    change(call, 'PUT', 'revocations', { subject, endSessions }),
+    change(call, { route: 'PUT /v1/access/revocations', body: { subject: subject!, endSessions } }),
 })
 
 const restore = subcommand({
@@ -143,7 +148,8 @@ const restore = subcommand({
   description: 'Lets a revoked identity log in again. It does not bring back a removed user.',
   operands: ['SUBJECT'],
   example: 'x509:CN=orders,O=Example',
-  run: (call, [subject]) => change(call, 'DELETE', 'revocations', { subject }),
+  run: (call, [subject]) =>
+    change(call, { route: 'DELETE /v1/access/revocations', query: { subject: subject! } }),
 })
 
 export const run: Command = defineListingGroup({
@@ -162,25 +168,24 @@ function checkPasswordFiles(files: Values<typeof passwordOption>): void {
 /** A password is generated here and not by the server, so that a lost reply does not lose it. */
 async function setPassword(
   call: Call,
-  method: 'POST' | 'PATCH',
   { 'password-file': file, 'save-password': savedFile }: Values<typeof passwordOption>,
-  bodyOf: (password: string) => NewUser | UserChange,
+  requestOf: (password: string) => AccessRequest,
 ): Promise<number | void> {
   const { warn } = call.messages
   const password =
     file === undefined ? generatePassword() : readPassword('password-file', file, warn)
   if (password === '')
     throw unusableFile(`The first line of ${file} (--password-file) is empty.`, undefined)
-  if (file !== undefined) return change(call, method, 'users', bodyOf(password))
-  const wanted = { method, resource: 'users', input: bodyOf(password) }
+  const wanted = requestOf(password)
+  if (file !== undefined) return change(call, wanted)
   const exitCode = await review(call, wanted)
   if (exitCode !== undefined) return exitCode
   if (savedFile !== undefined) savePassword(savedFile, password)
   let answer: AccessChange
   try {
-    answer = await sendChange(call, wanted)
+    answer = await callApi(call.server, wanted.route, wanted)
   } catch (error) {
-    if (!mayHaveApplied(error as Failure)) {
+    if (!(error as ApiError).mayHaveApplied) {
       if (savedFile !== undefined) rmSync(savedFile, { force: true })
     } else if (savedFile !== undefined)
       warn(

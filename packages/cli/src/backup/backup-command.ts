@@ -1,11 +1,12 @@
 /** `quorate backup`: saves a verified snapshot of a running server, or lists scheduled backups. */
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
+import { commandRequest } from '../connection/admin-request.ts'
 import {
   adminOptions,
   type AdminTarget,
   adminTargetOf,
-  requestTo,
+  adminServerOf,
 } from '../connection/admin-target.ts'
 import { pipeBackup, saveBackup } from './save-backup.ts'
 
@@ -50,7 +51,7 @@ and needs space in TMPDIR. If DIRECTORY does not exist yet, end its name with a 
       throw new Error(
         'A backup is binary, and standard output is a terminal. Redirect it, or name a file',
       )
-    return { destination, target: adminTargetOf(values, given, 'snapshot') }
+    return { destination, target: adminTargetOf(values, given) }
   },
 })
 
@@ -58,7 +59,7 @@ export const run: Command = defineCommand(syntax, async (options, messages, outp
   if ('location' in options)
     return await (await import('./list-backups.ts')).listBackups(options, messages, output)
   const { destination, target } = options
-  const request = await requestTo(target, messages)
+  const request = commandRequest(await adminServerOf(target, messages), 'snapshot')
   if (destination === '-') await pipeBackup(request, messages)
   else await saveBackup(destination, request, messages)
   return 0

@@ -18,8 +18,6 @@ export type DataToolErrorCode =
   | 'BUCKET_BACKUP_REMOVED'
   /** The server cannot be reached, stopped answering, or ended the connection early. */
   | 'SERVER_UNREACHABLE'
-  /** The reply to a change was lost, so the change may have been made. Check that before you repeat it. */
-  | 'OUTCOME_UNKNOWN'
   /** The server rejected the login, or requires one. */
   | 'LOGIN_FAILED'
   /** The server answers, but its admin port is disabled, unknown, unreachable from here, or lacks HTTPS. */
@@ -40,8 +38,6 @@ export type DataToolErrorCode =
   | 'DRAIN_INCOMPLETE'
   /** While `quorate drain` was waiting, someone ran `quorate drain --undo` or restarted the server. */
   | 'DRAIN_CANCELLED'
-  /** The admin server refused a request, and gave no error code. Check `--server`, or upgrade an older server. */
-  | 'ADMIN_REQUEST_UNSUPPORTED'
   | AdminErrorCode
   | MaintenanceErrorCode
 

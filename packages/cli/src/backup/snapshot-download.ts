@@ -1,14 +1,13 @@
 /** Downloads a snapshot from an admin server. */
+import { type Answer, errorIn } from '@quorate/admin/v1/client/api-client'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { askCommand } from '../connection/admin-api.ts'
 import { startProgress } from '../terminal/progress.ts'
 import {
   addressAdvice,
-  type AdminAnswer,
   type AdminRequest,
-  ask,
   denialAdvice,
-  errorIn,
   loginAdviceAfter,
   readAnswer,
   send,
@@ -63,11 +62,11 @@ export async function downloadSnapshot(
  * @throws DataToolError
  */
 export async function postCommand(request: AdminRequest): Promise<void> {
-  const answer = await ask({ ...request, method: 'POST' })
+  const answer = await askCommand({ ...request, method: 'POST' })
   if (answer.status !== 200) throw refusal(request.url, answer, 'refused the command')
 }
 
-function refusal(url: URL, answer: AdminAnswer, what: string): DataToolError {
+function refusal(url: URL, answer: Answer, what: string): DataToolError {
   const { status } = answer
   const reason = errorIn(answer)
   const advice = status === 401 ? loginAdviceAfter(reason) : adviceByStatus[status]

@@ -9,7 +9,8 @@ import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol
 import { type AdminListing, parseAdminListing } from '@quorate/server/four-letter-words/admin-word'
 import { isLoopback } from '@quorate/server/monitoring/open-risks'
 import { DataToolError } from '../backup/data-tool-error.ts'
-import { ask } from './admin-request.ts'
+import { askCommand } from './admin-api.ts'
+import { commandRequest } from './admin-request.ts'
 import type { LoadedTls } from './security-options.ts'
 import { askAnyMember } from './sightings.ts'
 import { diagnoseTls, tlsConnectOptions } from './tls-diagnosis.ts'
@@ -69,7 +70,7 @@ export async function findAdminServers(
   )
 }
 
-/** A host without a port has two meanings. Its default admin port wins, because scripts for earlier releases rely on that one. */
+/** A host without a port has two meanings. Its default admin port wins, because existing scripts rely on that meaning. */
 async function meansAdminServer(
   direct: URL,
   address: HostPort,
@@ -81,12 +82,10 @@ async function meansAdminServer(
   if (finding.type === 'closed' || !isBareHost) return isBareHost
   const reported = finding.type === 'found' ? finding.admin.url : undefined
   if (reported?.href === direct.href) return true
-  const answer = await ask({
-    url: new URL(`${direct.href}/ruok`),
-    credentials: { ...(tls && { tls }) },
-    timeoutMs: Math.min(timeoutMs, probeMsMax),
-  }).catch(() => undefined)
-  if (answer?.json['command'] !== 'ruok') return false
+  const credentials = { ...(tls && { tls }) }
+  const server = { url: direct, credentials, timeoutMs: Math.min(timeoutMs, probeMsMax) }
+  const answer = await askCommand(commandRequest(server, 'ruok')).catch(() => undefined)
+  if (answer?.json?.['command'] !== 'ruok') return false
   if (reported?.port !== direct.port)
     warn(
       `Using the admin server at ${direct.origin}, which may not belong to the server at ${formatHostPort(address)}. To choose, give a port in --server.`,
@@ -120,7 +119,7 @@ async function examine(address: HostPort, { tls, timeoutMs }: Search): Promise<F
 }
 
 /**
- * @param listing undefined for Apache ZooKeeper and earlier releases
+ * @param listing undefined for Apache ZooKeeper
  * @returns the address, or else the problem and its remedy
  */
 export async function adminAddressOf(

@@ -1,39 +1,43 @@
-/** Sends a request to an admin server. Redirects are not followed, because the request carries a password. */
+/** The HTTP transport of the commands. Redirects are not followed, because a request carries a password. */
 import { type Agent, type IncomingMessage, request as httpRequest } from 'node:http'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
 import { TLSSocket } from 'node:tls'
+import {
+  type Answer,
+  type HttpRequest,
+  parseAnswer,
+  type Transport,
+} from '@quorate/admin/v1/client/api-client'
 import { verifyServerAgain } from '@quorate/client/node/certificates/second-verification'
 import { sniName } from '@quorate/client/node/tls-transport'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import { parseJson } from '@quorate/protocol/platform/json'
 import { timeoutText } from '../arguments/duration.ts'
-import { DataToolError } from '../backup/data-tool-error.ts'
 import { currentDigest } from './login.ts'
 import type { ConnectionSecurity } from './security-options.ts'
 
-export interface AdminRequest {
+export interface AdminServer {
   /** `--server`, if it has turned out to name client ports. A path in it is then a chroot, and not that of the admin commands. */
   readonly connectString?: string
+  /** Its path is that of the admin commands. */
   readonly url: URL
   readonly credentials: ConnectionSecurity
   /** The longest time without any bytes from the server. */
   readonly timeoutMs: number
-  /** Default: GET. */
-  readonly method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE'
-  /** Sent as JSON. */
-  readonly body?: object
   /** Default: a new connection. */
   readonly agent?: Agent
   readonly signal?: AbortSignal
 }
 
-export interface AdminAnswer {
-  readonly status: number
-  /** Empty unless the body is a JSON object within the length limit, or the demand for HTTPS. */
-  readonly json: Readonly<Record<string, unknown>>
+export interface AdminRequest extends AdminServer {
+  /** The resource to request. */
+  readonly url: URL
+  /** Default: GET. */
+  readonly method?: string
+  readonly body?: HttpRequest['body']
 }
 
-const answerBytesMax = 4_096
+/** Enough for a refusal, and for the admin commands that send no snapshot. */
+export const commandAnswerLengthMax = 4_096
 
 /** The plain text with which a port that has `admin.forceHttps` answers HTTP. */
 const httpsOnly = 'This port accepts only HTTPS.'
@@ -53,29 +57,26 @@ export function loginAdviceAfter(reason: string | undefined): string | undefined
 
 export const denialAdvice = "The credentials are wrong, or are not an administrator's."
 
-/**
- * Sends a request whose answer has at most `lengthMax` characters.
- * @throws DataToolError SERVER_UNREACHABLE, or OUTCOME_UNKNOWN if the reply to a change is lost
- */
-export async function ask(
-  request: AdminRequest,
-  lengthMax: number = answerBytesMax,
-): Promise<AdminAnswer> {
+/** @param name one of ZooKeeper's admin commands */
+export function commandRequest(server: AdminServer, name: string): AdminRequest {
+  return { ...server, url: new URL(`${server.url.pathname}/${name}`, server.url) }
+}
+
+/** A transport for one request. It stops reading an answer once that is longer than `lengthMax`. */
+export function transportTo(server: AdminServer, lengthMax: number): Transport {
   let isSent = false
-  try {
-    const answer = await readAnswer(await send(request, () => (isSent = true)), lengthMax)
-    if (![502, 504].includes(answer.status) || 'code' in answer.json) return answer
-    throw new Error(`a proxy answered with HTTP ${answer.status}`)
-  } catch (cause) {
-    const { url, method, body = {} } = request
-    const isChange = method !== undefined && !('dryRun' in body) && !url.searchParams.has('dryRun')
-    // With TLS 1.3, the refusal of a certificate arrives after the request has been sent.
-    if (isSent && isChange && !/alert.*(certificate|unknown ca)/.test(reasonOf(cause))) {
-      const message = `The request was sent to ${url.href}, but no reply arrived (${reasonOf(cause)}). The change may have been made. Check that before you repeat the command.`
-      throw new DataToolError('OUTCOME_UNKNOWN', message, cause)
-    }
-    const message = `Cannot reach ${request.url.href}: ${reasonOf(cause)}. ${addressAdvice}`
-    throw new DataToolError('SERVER_UNREACHABLE', message, cause)
+  return {
+    name: server.url.origin,
+    async send({ method, path, body }) {
+      const request = { ...server, url: new URL(path, server.url), method, body }
+      const response = await send(request, () => (isSent = true))
+      return { status: response.statusCode!, text: () => readAnswerText(response, lengthMax) }
+    },
+    failureOf(error) {
+      const reason = reasonOf(error)
+      // With TLS 1.3, the refusal of a certificate arrives after the request has been sent.
+      return { reason, mayHaveArrived: isSent && !/alert.*(certificate|unknown ca)/.test(reason) }
+    },
   }
 }
 
@@ -92,7 +93,7 @@ export function send(
     ...(!verifyHostname && { checkServerIdentity: () => undefined }),
     headers: {
       ...(authorization !== undefined && { authorization }),
-      ...(body !== undefined && { 'content-type': 'application/json' }),
+      ...(body !== undefined && { 'content-type': body.type }),
     },
     method,
     signal,
@@ -114,7 +115,7 @@ export function send(
     request.on('timeout', () =>
       (response ?? request).destroy(new Error(`no reply for ${timeoutText(timeoutMs)}`)),
     )
-    request.on('error', reject).end(body && JSON.stringify(body))
+    request.on('error', reject).end(body?.content)
   })
 }
 
@@ -137,22 +138,14 @@ export async function readText(response: IncomingMessage, lengthMax: number): Pr
   return body
 }
 
-export async function readAnswer(
-  response: IncomingMessage,
-  lengthMax: number = answerBytesMax,
-): Promise<AdminAnswer> {
-  const body = await readText(response, lengthMax)
-  const status = response.statusCode ?? 0
-  if (body.startsWith(httpsOnly)) return { status, json: { message: `${httpsOnly} ${tlsAdvice}` } }
-  return { status, json: { ...(parseJson(body) as object | undefined) } }
+export async function readAnswer(response: IncomingMessage): Promise<Answer> {
+  return parseAnswer(response.statusCode!, await readAnswerText(response, commandAnswerLengthMax))
 }
 
-/** The server's explanation of a failure, as a sentence. */
-export function errorIn({ json }: AdminAnswer): string | undefined {
-  const { error, message } = json as {
-    readonly error?: { readonly message?: unknown } | string
-    readonly message?: unknown
-  }
-  const text = message ?? (typeof error === 'string' ? error : error?.message)
-  return typeof text === 'string' ? `${text.replace(/\.$/, '')}.` : undefined
+/** The demand for HTTPS is the only refusal that is not JSON, so it is rewritten as one that is. */
+async function readAnswerText(response: IncomingMessage, lengthMax: number): Promise<string> {
+  const text = await readText(response, lengthMax)
+  return text.startsWith(httpsOnly)
+    ? JSON.stringify({ message: `${httpsOnly} ${tlsAdvice}` })
+    : text
 }

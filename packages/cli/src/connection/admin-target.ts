@@ -4,7 +4,7 @@ import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type { Given, Values } from '../arguments/syntax.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { type AdminAddress, findAdminServers } from './admin-discovery.ts'
-import type { AdminRequest } from './admin-request.ts'
+import type { AdminServer } from './admin-request.ts'
 import { invalidOptions } from './connection-error.ts'
 import {
   type ConnectionFlags,
@@ -35,22 +35,14 @@ export interface AdminTarget {
   /** What `--server` means as the address of an admin server. Undefined if it lists several hosts. */
   readonly direct: URL | undefined
   readonly server: string
-  readonly command: string
   readonly timeoutMs: number
   readonly flags: ConnectionFlags
   /** Whether a --tls option is on the command line, and not only in the environment. */
   readonly demandsTls: boolean
 }
 
-/**
- * @param command the name of an admin command, or an absolute path
- * @throws Error that says which option is wrong
- */
-export function adminTargetOf(
-  values: Values<SessionOptions>,
-  given: Given,
-  command: string,
-): AdminTarget {
+/** @throws Error that says which option is wrong */
+export function adminTargetOf(values: Values<SessionOptions>, given: Given): AdminTarget {
   if (isGiven(given, 'sasl') || isGiven(given, 'kerberos'))
     throw new Error('SASL is not available over HTTP. Use --digest-user or --tls-cert')
   const { server = '127.0.0.1', timeout: timeoutMs } = values
@@ -63,7 +55,7 @@ export function adminTargetOf(
     ? []
     : parseConnectString(server.replace(/\/.*/s, '')).servers
   const direct = addresses.length > 1 ? undefined : directUrl(server, hasFlag(flags, 'tls'))
-  return { addresses, direct, server, command, timeoutMs, flags, demandsTls: isGiven(given, 'tls') }
+  return { addresses, direct, server, timeoutMs, flags, demandsTls: isGiven(given, 'tls') }
 }
 
 /** A path in the address replaces `/commands`, for a server that sets `admin.commandURL`. */
@@ -80,21 +72,21 @@ function directUrl(server: string, isSecure: boolean): URL {
   return url
 }
 
-/** A request to the first of the listed servers that can take it. */
-export async function requestTo(target: AdminTarget, messages: Messages): Promise<AdminRequest> {
-  return (await requestsTo(target, messages))[0]!
+/** The first of the listed servers that can take a request. */
+export async function adminServerOf(target: AdminTarget, messages: Messages): Promise<AdminServer> {
+  return (await adminServersOf(target, messages))[0]!
 }
 
 /**
  * Reads the credentials, and finds the admin servers.
- * @returns a request for each listed server whose admin server is known, and at least one
+ * @returns the admin server of each listed server for which it is known, and at least one
  * @throws DataToolError; ConnectionOptionError
  */
-export async function requestsTo(
-  { addresses, direct, server, command, timeoutMs, flags, demandsTls }: AdminTarget,
+export async function adminServersOf(
+  { addresses, direct, server, timeoutMs, flags, demandsTls }: AdminTarget,
   { warn }: Messages,
-  loaded?: AdminRequest['credentials'],
-): Promise<readonly AdminRequest[]> {
+  loaded?: AdminServer['credentials'],
+): Promise<readonly AdminServer[]> {
   if (direct?.protocol === 'http:' && demandsTls)
     throw invalidOptions('The --tls options need an https:// address in --server.')
   const credentials = loaded ?? (await loadConnectionSecurity(flags, process.env, warn))
@@ -104,7 +96,7 @@ export async function requestsTo(
       ? [{ url: direct! }]
       : await findAdminServers(addresses, { direct, tls, timeoutMs, warn })
   return found.map(({ url, servername }) => ({
-    url: new URL(command.startsWith('/') ? command : `${url.pathname}/${command}`, url),
+    url,
     timeoutMs,
     ...(url !== direct && { connectString: server }),
     credentials: { ...credentials, ...(tls && servername && { tls: { servername, ...tls } }) },

@@ -1,7 +1,7 @@
 /** The chroot of `--server`, for commands whose paths do not pass through a client. */
 import { parseConnectString } from '@quorate/client'
 import type { Messages } from '../terminal/messages.ts'
-import type { AdminRequest } from './admin-request.ts'
+import type { AdminServer } from './admin-request.ts'
 import { invalidOptions } from './connection-error.ts'
 
 export class ChrootPaths {
@@ -9,7 +9,7 @@ export class ChrootPaths {
   readonly chroot: string
 
   /** @throws ConnectionOptionError if the chroot is invalid */
-  constructor({ connectString }: AdminRequest) {
+  constructor({ connectString }: AdminServer) {
     try {
       this.chroot = connectString === undefined ? '' : parseConnectString(connectString).chroot
     } catch (error) {

@@ -1,11 +1,12 @@
 /** Collects one member's files. No source in this file returns node values, ACLs, users or a list of sessions. See docs/adr/0090. */
+import { errorIn } from '@quorate/admin/v1/client/api-client'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import type { HostPort } from '@quorate/protocol/peer/host-port'
 import { parseJson } from '@quorate/protocol/platform/json'
 import { askWord } from '@quorate/server/four-letter-words/probe-member'
 import { parseAdminListing } from '@quorate/server/four-letter-words/admin-word'
 import { type AdminAddress, adminAddressOf } from '../connection/admin-discovery.ts'
-import { errorIn, readText, send } from '../connection/admin-request.ts'
+import { readText, send } from '../connection/admin-request.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 import { redactedJson, redactedText } from './redaction.ts'

@@ -7,11 +7,11 @@ import { shellWord } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
-import type { AdminRequest } from '../connection/admin-request.ts'
+import type { AdminServer } from '../connection/admin-request.ts'
 import { adminOptions, type AdminTarget, adminTargetOf } from '../connection/admin-target.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
-import { askAboutDrain, reachMember } from './drained-member.ts'
+import { beginDrain, drainOf, reachMember, undoDrain } from './drained-member.ts'
 import { hostOf } from './member-addresses.ts'
 
 const pollMs = 100
@@ -56,7 +56,7 @@ command needs an administrator's credentials.`,
   parse(values, _, { given }): DrainArguments {
     const { force, undo, id, server } = values
     if (force && undo) throw new Error('--force cannot be combined with --undo')
-    const target = adminTargetOf(values, given, '/v1/drain')
+    const target = adminTargetOf(values, given)
     if (target.addresses.length > 1 && id === undefined)
       throw new Error('Several servers are listed. Name one with --server, or choose one with --id')
     const undoCommand = `quorate drain --undo${server === undefined ? '' : ` --server ${shellWord(server)}`}`
@@ -72,21 +72,21 @@ async function work(
   { isForced, isUndo, serverId, target, undoCommand }: DrainArguments,
   messages: Messages,
 ): Promise<void> {
-  const request = await reachMember(target, { serverId, isUndo }, messages)
+  const server = await reachMember(target, { serverId, isUndo }, messages)
   if (isUndo) {
-    const drain = await askAboutDrain({ ...request, method: 'DELETE' })
-    return messages.say(`${nameOf(drain, request, target)} is no longer draining.`)
+    const drain = await undoDrain(server)
+    return messages.say(`${nameOf(drain, server, target)} is no longer draining.`)
   }
   const deadlineMs = performance.now() + target.timeoutMs
-  let drain = await askAboutDrain({ ...request, method: 'POST', body: { force: isForced } })
-  const name = nameOf(drain, request, target)
+  let drain = await beginDrain(server, isForced)
+  const name = nameOf(drain, server, target)
   const undo = `${undoCommand} --id ${drain.serverId}`
   if (drain.warning !== null) messages.warn(drain.warning)
   if (drain.state === 'draining')
     messages.say(`${name} is draining. It has ${counted(drain.clientCount, 'client')}.`)
   while (drain.state === 'draining' && performance.now() < deadlineMs) {
     await delay(pollMs)
-    drain = await askAboutDrain(request).catch((error: Error) => {
+    drain = await drainOf(server).catch((error: Error) => {
       error.message = `${name} has begun to drain, but its progress is unknown. ${error.message}`
       throw error
     })
@@ -111,7 +111,7 @@ async function work(
 /** Includes the operator's name for the server, if the ensemble knows it by another. */
 function nameOf(
   { serverId, address }: Drain,
-  { url }: AdminRequest,
+  { url }: AdminServer,
   { addresses }: AdminTarget,
 ): string {
   const typed = addresses.length === 1 ? formatHostPort(addresses[0]!) : url.host

@@ -9,15 +9,15 @@ import { parseConnectString } from '@quorate/client'
 import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import type { Failure } from '../arguments/command.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
-import type { AdminRequest } from '../connection/admin-request.ts'
-import { type AdminTarget, requestsTo } from '../connection/admin-target.ts'
+import type { AdminServer } from '../connection/admin-request.ts'
+import { type AdminTarget, adminServersOf } from '../connection/admin-target.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { connectionsMax, isSharedAddress } from '../connection/sightings.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { askForMaintenance } from './maintenance-request.ts'
 import { memberAddresses } from './member-addresses.ts'
 
-type MemberRequest = AdminRequest & { readonly agent: Agent; readonly serverId: number }
+type ReachedMember = AdminServer & { readonly agent: Agent; readonly serverId: number }
 
 const oneConnection = { keepAlive: true, maxSockets: 1 }
 const withPort = (own: string, port = 2181): string => (own.includes(':') ? own : `${own}:${port}`)
@@ -27,19 +27,19 @@ export async function reachMember(
   target: AdminTarget,
   { serverId, isUndo }: { readonly serverId: number | undefined; readonly isUndo: boolean },
   messages: Messages,
-): Promise<MemberRequest> {
+): Promise<ReachedMember> {
   const credentials = await loadConnectionSecurity(target.flags, process.env, messages.warn)
-  const otherById = new Map<number, MemberRequest>()
+  const otherById = new Map<number, ReachedMember>()
   let failure: Failure | undefined
   const [address] = target.addresses
-  const search = async (where: readonly AdminRequest[]): Promise<MemberRequest | undefined> => {
-    const requests = new Set(where)
+  const search = async (where: readonly AdminServer[]): Promise<ReachedMember | undefined> => {
+    const servers = new Set(where)
     for (let turn = 0; turn < (otherById.size > 1 ? connectionsMax : 16); turn++)
-      for (const request of requests) {
-        const agent = new (request.url.protocol === 'https:' ? HttpsAgent : Agent)(oneConnection)
+      for (const server of servers) {
+        const agent = new (server.url.protocol === 'https:' ? HttpsAgent : Agent)(oneConnection)
         try {
-          const drain = await askForMaintenance<Drain>({ ...request, agent }, 'clientCount')
-          const found = { ...request, agent, serverId: drain.serverId }
+          const drain = await askForMaintenance({ ...server, agent }, 'GET /v1/drain')
+          const found = { ...server, agent, serverId: drain.serverId }
           const isOwn =
             address && drain.address && withPort(drain.address) === formatHostPort(address)
           const isCandidate = !isUndo || isOwn || drain.state !== 'active'
@@ -49,13 +49,13 @@ export async function reachMember(
           failure = error as Failure
           // A balancer may have chosen a member that is down or starting. Other failures would recur.
           const { code, status } = (failure.cause ?? {}) as { code?: string; status?: number }
-          if (!code?.startsWith('ECONN') && status !== 503) requests.delete(request)
+          if (!code?.startsWith('ECONN') && status !== 503) servers.delete(server)
         }
         agent.destroy()
       }
     return undefined
   }
-  const found = await search(await requestsTo(target, messages, credentials))
+  const found = await search(await adminServersOf(target, messages, credentials))
   if (found) return found
   const [other] = otherById.values()
   if (other === undefined) throw failure!
@@ -68,7 +68,7 @@ export async function reachMember(
   if (own) {
     const { servers: addresses } = parseConnectString(withPort(own, address?.port))
     const ownTarget = { ...target, addresses, direct: undefined }
-    const direct = await requestsTo(ownTarget, messages, credentials)
+    const direct = await adminServersOf(ownTarget, messages, credentials)
       // If a proxy ends TLS, the login must not go to the member's own port unencrypted.
       .then((all) => all.filter(({ url }) => ['https:', other.url.protocol].includes(url.protocol)))
       .then(search, (error: Failure) => void (failure = error))
@@ -79,21 +79,29 @@ export async function reachMember(
   throw new DataToolError('SERVER_UNREACHABLE', message.trim())
 }
 
-/** @throws DataToolError, also if only other members answer */
-export async function askAboutDrain(request: MemberRequest): Promise<Drain> {
-  const url = new URL(`?serverId=${request.serverId}`, request.url)
-  for (let left = connectionsMax; ; left--, request.agent.destroy()) {
-    const drain = await askForMaintenance<Drain>({ ...request, url }, 'clientCount').catch(
-      (error: Error) => {
-        if (left === 0 || (error.cause as { status?: number } | undefined)?.status !== 421)
-          throw error
-      },
-    )
-    if (drain?.serverId === request.serverId) return drain
-    // Quorate up to 0.7.0 ignores the ID, and has made the change.
-    if (drain && (request.method !== undefined || left === 0)) {
-      const message = `The request for server ${request.serverId} reached server ${drain.serverId}, which is now ${drain.state}. Give each server's own address in --server.`
-      throw new DataToolError('SERVER_UNREACHABLE', message)
-    }
+export function drainOf(member: ReachedMember): Promise<Drain> {
+  return fromMember(member, () => askForMaintenance(member, 'GET /v1/drain'))
+}
+
+export function beginDrain(member: ReachedMember, force: boolean): Promise<Drain> {
+  const input = { query: { serverId: member.serverId }, body: { force } }
+  return fromMember(member, () => askForMaintenance(member, 'POST /v1/drain', input))
+}
+
+export function undoDrain(member: ReachedMember): Promise<Drain> {
+  const query = { serverId: member.serverId }
+  return fromMember(member, () => askForMaintenance(member, 'DELETE /v1/drain', { query }))
+}
+
+/** Repeats a request on new connections until the member answers. Other members refuse a change with status 421. */
+async function fromMember(member: ReachedMember, ask: () => Promise<Drain>): Promise<Drain> {
+  for (let left = connectionsMax; left >= 0; left--) {
+    const drain = await ask().catch((error: Error) => {
+      if ((error.cause as { status?: number } | undefined)?.status !== 421) throw error
+    })
+    if (drain?.serverId === member.serverId) return drain
+    member.agent.destroy()
   }
+  const message = `The requests for server ${member.serverId} reached only other servers. Give its own address in --server.`
+  throw new DataToolError('SERVER_UNREACHABLE', message)
 }

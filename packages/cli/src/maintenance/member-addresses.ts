@@ -1,18 +1,15 @@
 /** Translates between the IDs of members and their hosts. */
 import { isIPv6 } from 'node:net'
-import type { Ensemble } from '@quorate/admin/v1/contract/ensemble'
 import { serverLabel } from '@quorate/consensus/quorum/server-label'
 import { UsageError } from '../arguments/usage-error.ts'
-import type { AdminRequest } from '../connection/admin-request.ts'
+import type { AdminServer } from '../connection/admin-request.ts'
 import { askForMaintenance } from './maintenance-request.ts'
 
 export type AddressById = ReadonlyMap<number, string | null>
 
-/** @throws DataToolError */
-export async function memberAddresses(request: AdminRequest): Promise<AddressById> {
-  const url = new URL('/v1/ensemble', request.url)
-  const { members } = await askForMaintenance<Ensemble>({ ...request, url }, 'serverId')
-  // Earlier releases report only the client address.
+export async function memberAddresses(server: AdminServer): Promise<AddressById> {
+  const { members } = await askForMaintenance(server, 'GET /v1/ensemble')
+  // A standalone server has no server line, and so only a client address.
   return new Map(members.map(({ id, address, clientAddress }) => [id, address ?? clientAddress]))
 }
 

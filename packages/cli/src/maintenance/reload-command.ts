@@ -8,7 +8,7 @@ import {
   adminOptions,
   type AdminTarget,
   adminTargetOf,
-  requestTo,
+  adminServerOf,
 } from '../connection/admin-target.ts'
 import { reloadProcess } from '../server/local-reload.ts'
 import type { Messages } from '../terminal/messages.ts'
@@ -22,8 +22,6 @@ interface ReloadArguments {
 
 type Member = Reload['servers'][number]
 type ServerOutcome = Member | (Omit<Member, 'id'> & { readonly pid: number })
-
-const answerLengthMax = 16 * 1_048_576
 
 const syntax = defineSyntax({
   name: 'reload',
@@ -47,7 +45,7 @@ command needs an administrator's credentials, and works through any member.`,
   },
   parse(values, _, { given }): ReloadArguments {
     const { pid, json: isJson, timeout: timeoutMs } = values
-    if (pid === undefined) return { isJson, target: adminTargetOf(values, given, '/v1/reload') }
+    if (pid === undefined) return { isJson, target: adminTargetOf(values, given) }
     if (given.has('server')) throw new Error('--pid cannot be combined with --server')
     if (process.platform !== 'linux') throw new Error('--pid works only on Linux. Use --server')
     return { isJson, target: { pid, timeoutMs } }
@@ -73,8 +71,8 @@ async function reload(
 ): Promise<readonly ServerOutcome[]> {
   if ('pid' in target)
     return [{ pid: target.pid, ...(await reloadProcess(target.pid, target.timeoutMs)) }]
-  const request = { ...(await requestTo(target, messages)), method: 'POST' } as const
-  return (await askForMaintenance<Reload>(request, 'serverId', answerLengthMax)).servers
+  const server = await adminServerOf(target, messages)
+  return (await askForMaintenance(server, 'POST /v1/reload')).servers
 }
 
 function report(server: ServerOutcome, { say, warn }: Messages): void {

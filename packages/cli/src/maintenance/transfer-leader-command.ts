@@ -1,5 +1,4 @@
 /** `quorate transfer-leader`: makes another voter the leader. */
-import type { Transfer } from '@quorate/admin/v1/contract/maintenance'
 import { serverLabel } from '@quorate/consensus/quorum/server-label'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
@@ -8,7 +7,7 @@ import {
   adminOptions,
   type AdminTarget,
   adminTargetOf,
-  requestTo,
+  adminServerOf,
 } from '../connection/admin-target.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { askForMaintenance } from './maintenance-request.ts'
@@ -43,7 +42,7 @@ any member.`,
   },
   parse: (values, _, { given }): TransferArguments => ({
     to: values.to,
-    target: adminTargetOf(values, given, '/v1/leader/transfer'),
+    target: adminTargetOf(values, given),
   }),
 })
 
@@ -52,21 +51,15 @@ export const run: Command = defineCommand(syntax, work, ({ code }) =>
 )
 
 async function work({ to, target }: TransferArguments, messages: Messages): Promise<void> {
-  const request = await requestTo(target, messages)
-  const addressById = await memberAddresses(request).catch((error: unknown): AddressById => {
+  const server = await adminServerOf(target, messages)
+  const addressById = await memberAddresses(server).catch((error: unknown): AddressById => {
     if (typeof to === 'string') throw error
     // The addresses would only have been shown.
     return new Map()
   })
   const label = (id: number): string => serverLabel(id, addressById.get(id))
-  const done = await askForMaintenance<Transfer>(
-    {
-      ...request,
-      method: 'POST',
-      body: { to: typeof to === 'string' ? memberAt(to, addressById) : to },
-    },
-    'durationMs',
-  )
+  const body = { to: typeof to === 'string' ? memberAt(to, addressById) : to }
+  const done = await askForMaintenance(server, 'POST /v1/leader/transfer', { body })
   messages.say(
     done.from === done.to
       ? `Server ${label(done.to)} is already the leader.`

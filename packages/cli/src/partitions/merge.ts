@@ -1,11 +1,12 @@
 /** `quorate partitions merge`: stops all writes and saves the last backup, from which `quorate restore` builds unpartitioned directories. */
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
+import { commandRequest } from '../connection/admin-request.ts'
 import {
   adminOptions,
   type AdminTarget,
   adminTargetOf,
-  requestTo,
+  adminServerOf,
 } from '../connection/admin-target.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
@@ -32,21 +33,21 @@ all servers, remove the quorate.partitions settings, and run "quorate restore FI
   parse(values, [destination], { given }): MergeArguments {
     if (values.cancel ? destination !== undefined : !destination)
       throw new Error('Name one file or directory for the last backup, or pass only --cancel')
-    const target = adminTargetOf(values, given, values.cancel ? 'cancel_merge' : 'merge')
-    return { destination, target }
+    return { destination, target: adminTargetOf(values, given) }
   },
 })
 
 export const run: Command = defineCommand(syntax, work)
 
 async function work({ destination, target }: MergeArguments, messages: Messages): Promise<void> {
-  const request = await requestTo(target, messages)
+  const server = await adminServerOf(target, messages)
   if (destination === undefined) {
-    await postCommand(request)
+    await postCommand(commandRequest(server, 'cancel_merge'))
     return messages.say('Writes are accepted again. A backup from the cancelled merge lacks them.')
   }
   try {
-    const path = await saveBackup(destination, { ...request, method: 'POST' }, messages)
+    const request = { ...commandRequest(server, 'merge'), method: 'POST' }
+    const path = await saveBackup(destination, request, messages)
     messages.say('Writes are stopped. To finish the merge:')
     messages.say('  1. Stop all servers, and remove the quorate.partitions settings from each.')
     messages.say(`  2. Run "quorate restore ${path} ZOO.CFG --replace" for every server.`)

@@ -7,13 +7,14 @@ import { type Command, defineCommand } from '../arguments/command.ts'
 import { duration } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
-import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { callApi } from '../connection/admin-api.ts'
+import { adminOptions, adminTargetOf, adminServerOf } from '../connection/admin-target.ts'
 import { ChrootPaths } from '../connection/chroot-paths.ts'
 import { durationText } from '../status/autopilot-lines.ts'
 import { alignedLines } from '../status/columns.ts'
 import { printLines } from '../terminal/text-output.ts'
 import { sizeText } from './amounts.ts'
-import { callApi, silentMembers } from './api-call.ts'
+import { silentMembers } from './silent-members.ts'
 
 const syntax = defineSyntax({
   name: 'du',
@@ -70,18 +71,18 @@ has not changed for the time in --stale. CHANGED is the age of the newest value.
       staleMs: values.stale,
       durationMs: values['time-limit'],
     }
-    return { target: adminTargetOf(values, given, '/v1/usage'), query, isJson: values.json }
+    return { target: adminTargetOf(values, given), query, isJson: values.json }
   },
 })
 
 export const run: Command = defineCommand(
   syntax,
   async ({ target, query, isJson }, messages, output) => {
-    const request = await requestTo(target, messages)
-    const timeoutMs = Math.min(request.timeoutMs + query.durationMs, 2 ** 31 - 1)
-    const paths = new ChrootPaths(request)
+    const server = await adminServerOf(target, messages)
+    const timeoutMs = Math.min(server.timeoutMs + query.durationMs, 2 ** 31 - 1)
+    const paths = new ChrootPaths(server)
     const asked = { ...query, path: paths.toServer(query.path) }
-    const usage = await callApi<TreeUsage>({ ...request, timeoutMs }, 'subtrees', asked)
+    const usage = await callApi({ ...server, timeoutMs }, 'GET /v1/usage', { query: asked })
     for (const row of usage.subtrees) row.path = paths.toClient(row.path)
     printLines(output, isJson ? [printableJson(usage)] : tableOf(usage))
     for (const gap of gapsOf(usage)) messages.warn(gap)

@@ -1,26 +1,20 @@
 /** `quorate limits`, and its subcommands `list`, `set` and `remove`. */
-import type {
-  LimitInUse,
-  LimitList,
-  LimitSetting,
-  LimitSubject,
-  StoredLimit,
-} from '@quorate/admin/v1/contract/traffic'
+import type { LimitInUse, LimitSetting, LimitSubject } from '@quorate/admin/v1/contract/traffic'
 import { counted } from '@quorate/protocol/platform/message-parts'
 import { printableJson } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand, defineListingGroup } from '../arguments/command.ts'
 import { defineSyntax, type Values } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
-import type { AdminRequest } from '../connection/admin-request.ts'
-import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { callApi } from '../connection/admin-api.ts'
+import type { AdminServer } from '../connection/admin-request.ts'
+import { adminOptions, adminTargetOf, adminServerOf } from '../connection/admin-target.ts'
 import { ChrootPaths, warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { printLines } from '../terminal/text-output.ts'
 import { rateText, readSize, sizeText } from './amounts.ts'
-import { callApi, silentMembers } from './api-call.ts'
+import { silentMembers } from './silent-members.ts'
 
-const route = '/v1/limits'
 const exitCodes = { 0: 'success', 1: 'it failed' }
 const subjectUsage = '(--identity ID | --address CIDR | --path PATH)'
 const subjectOptions = {
@@ -49,11 +43,11 @@ function subjectOf(values: Values<typeof subjectOptions>): LimitSubject {
 /** Limits are stored and listed with full paths. */
 function resolved<Limit extends LimitSubject>(
   limit: Limit,
-  request: AdminRequest,
+  server: AdminServer,
   { say }: Messages,
 ): Limit {
   if (limit.kind !== 'path') return limit
-  const paths = new ChrootPaths(request)
+  const paths = new ChrootPaths(server)
   const subject = paths.toServer(limit.subject)
   if (subject !== limit.subject)
     say(`In the chroot ${paths.chroot}, ${limit.subject} is ${subject}.`)
@@ -71,24 +65,21 @@ administrator.`,
     examples: ['--server zk1:2181'],
     exitCodes,
     parse: (values, _, { given }) => ({
-      target: adminTargetOf(values, given, route),
+      target: adminTargetOf(values, given),
       isJson: values.json,
     }),
   }),
   async ({ target, isJson }, messages, output) => {
-    const request = await requestTo(target, messages)
-    const answer = await callApi<LimitList>(request, 'limits')
+    const server = await adminServerOf(target, messages)
+    const answer = await callApi(server, 'GET /v1/limits')
     if (answer.limits.some(({ kind }) => kind === 'path'))
-      warnOfIgnoredChroot(request.connectString, messages)
+      warnOfIgnoredChroot(server.connectString, messages)
     const head = ['KIND', 'SUBJECT', 'LIMIT', 'MODE', 'MATCHED/S', 'DELAYED/S', 'REFUSED/S']
     if (isJson) printLines(output, [printableJson(answer)])
     else if (answer.limits.length === 0) messages.say('No limits are set.')
     else printLines(output, alignedLines([head, ...answer.limits.map(cellsOf)]))
     const silent = silentMembers(answer.unaskedServerIds)
-    if (silent)
-      messages.warn(
-        `${silent}. Apache ZooKeeper and earlier releases of Quorate enforce no limits.`,
-      )
+    if (silent) messages.warn(`${silent}. Apache ZooKeeper enforces no limits.`)
   },
 )
 
@@ -144,16 +135,13 @@ Superusers and the servers' own sessions are exempt.`,
         throw new Error(
           'Give at least one of --requests, --bytes, --sessions, --watches and --value-size',
         )
-      return { target: adminTargetOf(values, given, route), limit }
+      return { target: adminTargetOf(values, given), limit }
     },
   }),
   async ({ target, limit: typed }, messages) => {
-    const request = await requestTo(target, messages)
-    const limit = resolved(typed, request, messages)
-    const { warning } = await callApi<StoredLimit>(
-      { ...request, method: 'PUT', body: limit },
-      'subject',
-    )
+    const server = await adminServerOf(target, messages)
+    const limit = resolved(typed, server, messages)
+    const { warning } = await callApi(server, 'PUT /v1/limits', { body: limit })
     const scope = limit.isReportOnly
       ? 'It only reports.'
       : 'Each server enforces it on its own clients.'
@@ -174,14 +162,14 @@ const remove = defineCommand(
     examples: ['--path /jobs --digest-user admin'],
     exitCodes,
     parse: (values, _, { given }) => ({
-      target: adminTargetOf(values, given, route),
+      target: adminTargetOf(values, given),
       limit: subjectOf(values),
     }),
   }),
   async ({ target, limit: typed }, messages) => {
-    const request = await requestTo(target, messages)
-    const limit = resolved(typed, request, messages)
-    await callApi<LimitSubject>({ ...request, method: 'DELETE' }, 'subject', limit)
+    const server = await adminServerOf(target, messages)
+    const limit = resolved(typed, server, messages)
+    await callApi(server, 'DELETE /v1/limits', { query: limit })
     messages.say(`Removed the limit of ${limit.kind} ${limit.subject}.`)
   },
 )

@@ -1,15 +1,15 @@
 /** `quorate locks`. */
-import type { Lock, LockContender, LockList } from '@quorate/admin/v1/contract/locks'
+import type { Lock, LockContender } from '@quorate/admin/v1/contract/locks'
 import { counted, formatTime } from '@quorate/protocol/platform/message-parts'
 import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
-import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { callApi } from '../connection/admin-api.ts'
+import { adminOptions, adminTargetOf, adminServerOf } from '../connection/admin-target.ts'
 import { ChrootPaths } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import { printLines } from '../terminal/text-output.ts'
-import { callApi } from './api-call.ts'
 
 const locksMax = 200
 /** Leaves room for a host name of 63 characters and a process ID. */
@@ -32,7 +32,7 @@ away at once, although the holder may keep working until it notices.`,
   examples: ['--server zk1:2181', '/locks/report --json'],
   exitCodes: { 0: 'success', 1: 'it failed' },
   parse: (values, [path = '/'], { given }) => ({
-    target: adminTargetOf(values, given, '/v1/locks'),
+    target: adminTargetOf(values, given),
     // People type this after other tools' "lock".
     path: ['list', 'ls'].includes(path) ? '/' : checkedPath('path', path),
     isJson: values.json,
@@ -42,12 +42,10 @@ away at once, although the holder may keep working until it notices.`,
 export const run: Command = defineCommand(
   syntax,
   async ({ target, path, isJson }, messages, output) => {
-    const request = await requestTo(target, messages)
-    const paths = new ChrootPaths(request)
-    const list = await callApi<LockList>(request, 'locks', {
-      path: paths.toServer(path),
-      limit: locksMax,
-    })
+    const server = await adminServerOf(target, messages)
+    const paths = new ChrootPaths(server)
+    const query = { path: paths.toServer(path), limit: locksMax }
+    const list = await callApi(server, 'GET /v1/locks', { query })
     for (const lock of list.locks)
       for (const each of [lock, ...lock.holders, ...lock.waiters, ...lock.undecided])
         each.path = paths.toClient(each.path)

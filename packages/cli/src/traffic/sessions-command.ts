@@ -1,16 +1,17 @@
 /** `quorate sessions`. */
+import type { Query } from '@quorate/admin/v1/client/route-types'
 import type { Session, SessionDetail, SessionPage } from '@quorate/admin/v1/contract/sessions'
 import { formatTime } from '@quorate/protocol/platform/message-parts'
 import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
-import { DataToolError } from '../backup/data-tool-error.ts'
-import type { AdminRequest } from '../connection/admin-request.ts'
-import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { callApi } from '../connection/admin-api.ts'
+import type { AdminServer } from '../connection/admin-request.ts'
+import { adminOptions, adminTargetOf, adminServerOf } from '../connection/admin-target.ts'
 import { ChrootPaths } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import { printLines } from '../terminal/text-output.ts'
-import { callApi, silentMembers } from './api-call.ts'
+import { silentMembers } from './silent-members.ts'
 
 const pageLength = 1_000
 
@@ -39,28 +40,23 @@ and watches, or why it ended.`,
   exitCodes: { 0: 'success', 1: 'it failed' },
   parse(values, [operand = ''], { given }) {
     const isId = /^0x[\da-f]{1,16}$/i.test(operand)
-    const route = isId ? `/v1/sessions/${operand.toLowerCase()}` : '/v1/sessions'
+    const id = isId ? operand.toLowerCase() : undefined
     // People type this after other tools' "session".
     const search = isId || ['list', 'ls'].includes(operand) ? '' : operand
-    const target = adminTargetOf(values, given, route)
-    return { target, isId, search, state: values.state, isJson: values.json }
+    const target = adminTargetOf(values, given)
+    return { target, id, search, state: values.state, isJson: values.json }
   },
 })
 
 export const run: Command = defineCommand(syntax, async (options, messages, output) => {
-  const { target, isId, search, state, isJson } = options
-  const request = await requestTo(target, messages)
-  if (isId) {
-    const detail = await callApi<SessionDetail>(request, 'ephemerals')
+  const { target, id, search, state, isJson } = options
+  const server = await adminServerOf(target, messages)
+  if (id !== undefined) {
+    const detail = await callApi(server, 'GET /v1/sessions/:id', { params: { id } })
     return printLines(output, isJson ? [printableJson(detail)] : detailOf(detail))
   }
-  const text = search.startsWith('/') ? new ChrootPaths(request).toServer(search) : search
-  const all = await allPages(request, { state, ...(text !== '' && { search: text }) })
-  if (text !== '' && all.isPartial === undefined)
-    throw new DataToolError(
-      'ADMIN_REQUEST_UNSUPPORTED',
-      `${request.url.host} runs an earlier release, which cannot search sessions. Ask an upgraded server, or omit "${printableText(search)}".`,
-    )
+  const text = search.startsWith('/') ? new ChrootPaths(server).toServer(search) : search
+  const all = await allPages(server, { state, search: text || undefined })
   const sessions = all.sessions.toSorted(
     (a, b) => Number(a.isConsole ?? 0) - Number(b.isConsole ?? 0),
   )
@@ -75,11 +71,14 @@ export const run: Command = defineCommand(syntax, async (options, messages, outp
     )
 })
 
-async function allPages(request: AdminRequest, query: object): Promise<SessionPage> {
+async function allPages(
+  server: AdminServer,
+  filter: Query<'GET /v1/sessions'>,
+): Promise<SessionPage> {
   const sessions: Session[] = []
   for (let after: string | undefined; ;) {
-    const position = { limit: pageLength, ...(after !== undefined && { after }) }
-    const page = await callApi<SessionPage>(request, 'sessions', { ...query, ...position })
+    const query = { ...filter, limit: pageLength, after }
+    const page: SessionPage = await callApi(server, 'GET /v1/sessions', { query })
     sessions.push(...page.sessions)
     if (page.next === null) return { ...page, sessions }
     after = page.next

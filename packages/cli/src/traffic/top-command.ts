@@ -12,12 +12,13 @@ import { type Command, defineCommand } from '../arguments/command.ts'
 import { duration } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
-import { adminOptions, adminTargetOf, requestsTo } from '../connection/admin-target.ts'
+import { callApi } from '../connection/admin-api.ts'
+import { adminOptions, adminTargetOf, adminServersOf } from '../connection/admin-target.ts'
 import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import { StandardOutput } from '../terminal/text-output.ts'
 import { rateText, sizeText } from './amounts.ts'
-import { callApi, silentMembers } from './api-call.ts'
+import { silentMembers } from './silent-members.ts'
 
 const syntax = defineSyntax({
   name: 'top',
@@ -56,7 +57,7 @@ deepest node that they could find by listing children.`,
   examples: ['--server zk1:2181 --digest-user admin', '--once --json --sort bytes'],
   exitCodes: { 0: 'success', 1: 'it failed' },
   parse: (values, _, { given }) => ({
-    target: adminTargetOf(values, given, '/v1/traffic'),
+    target: adminTargetOf(values, given),
     query: { sort: values.sort, limit: values.rows } satisfies TrafficQuery,
     intervalMs: values.interval,
     isOnce: values.once,
@@ -76,7 +77,7 @@ const frame = { start: '\u001B[H\u001B[J\u001B[?7l', end: '\u001B[?7h' }
 
 export const run: Command = defineCommand(syntax, async (options, messages, output) => {
   const { target, query, intervalMs, isOnce, isJson } = options
-  const requests = await requestsTo(target, messages)
+  const servers = await adminServersOf(target, messages)
   const notes: string[] = []
   const isScreen =
     !isOnce &&
@@ -86,14 +87,11 @@ export const run: Command = defineCommand(syntax, async (options, messages, outp
     process.env['TERM'] !== 'dumb'
   // The screen would overwrite a warning.
   const warn = isScreen ? (text: string): void => void notes.push(text) : messages.warn
-  warnOfIgnoredChroot(requests[0]!.connectString, { ...messages, warn })
+  warnOfIgnoredChroot(servers[0]!.connectString, { ...messages, warn })
   for (let round = 0, failureCount = 0; ; round++) {
     try {
-      const traffic = await callApi<Traffic>(
-        requests[failureCount % requests.length]!,
-        'clients',
-        query,
-      )
+      const server = servers[failureCount % servers.length]!
+      const traffic = await callApi(server, 'GET /v1/traffic', { query })
       if (isJson) output.line(printableJson({ time: new Date().toISOString(), ...traffic }))
       else if (isScreen) output.line(screenOf(traffic, notes))
       else output.line((round > 0 ? '\n' : '') + linesOf(traffic).join('\n'))

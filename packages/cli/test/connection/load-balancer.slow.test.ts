@@ -10,7 +10,6 @@ import { createServer as createTlsServer } from 'node:tls'
 import { startEnsemble } from '@quorate/testkit'
 import { adminLogin, adminSettings } from '../../../../harness/admin-api.ts'
 import { CertificateAuthority } from '../../../../harness/certificates.ts'
-import { quorateAt } from '../../../../harness/earlier-release.ts'
 import { Ensemble, threeServers } from '../../../../harness/ensemble.ts'
 import { JoinedCluster, promptAutopilot } from '../../../../harness/joined-cluster.ts'
 import { quorate as program } from '../../../../harness/quorate-server.ts'
@@ -299,20 +298,6 @@ it('removes only a member that --id names', async () => {
   )
   assert.match(await outcome(`${leave} --id 3`, clients.address), /^0 .*Server 3 .* has left/s)
   assert.equal((await cluster.members[2].program.exited).code, 0)
-})
-
-it('tells apart members of 0.7.0, which neither name themselves nor check an ID', async () => {
-  const earlier = await quorateAt('6e8d362e')
-  await using ensemble = await Ensemble.start({
-    voters: ['quorate', earlier, earlier],
-    configuration: adminLines,
-  })
-  await using client = await TcpProxy.start(atRandom(portsOf(ensemble.members)))
-  for (let run = 0; run < 9; run++)
-    assert.deepEqual(await rolesAt(client.address), ['follower', 'follower', 'leader'])
-  const ports = await Promise.all(ensemble.members.map(adminPortOf))
-  await using admin = await TcpProxy.start(inTurn(ports))
-  await drainAndUndo(`http://${admin.address}`, ports, 2)
 })
 
 it('answers a change that waits for a silent member for longer than admin.idleTimeout', async () => {

@@ -2,9 +2,6 @@ import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
 import { Mutex } from '@quorate/recipes'
 import { startEnsemble } from '@quorate/testkit'
-import { adminSettings } from '../../../../harness/admin-api.ts'
-import { quorateAt } from '../../../../harness/earlier-release.ts'
-import { Ensemble } from '../../../../harness/ensemble.ts'
 import { until } from '../../../../harness/wait.ts'
 import { quorate } from '../../src/commands.ts'
 import { runTool } from '../tool-run.ts'
@@ -57,21 +54,6 @@ it('sessions tells why a session has ended', async () => {
     await printed(['sessions', '--state', 'ended']),
     new RegExp(`${id} .*closed-by-client`),
   )
-})
-
-it('sessions lists those of 0.8.0, but refuses a search that it would ignore', async () => {
-  const earlier = await quorateAt('4f1b63d4')
-  await using old = await Ensemble.start({
-    voters: [earlier, earlier, earlier],
-    configuration: Object.entries(adminSettings).map((entry) => entry.join('=')),
-  })
-  const sessions = (...args: readonly string[]) =>
-    runTool(quorate, ['sessions', ...args, '--server', old.member(1).address])
-  await runTool(quorate, ['ls', '/', '--server', old.member(1).address])
-  assert.match((await sessions('--state', 'ended')).output, /^0x.*closed-by-client/m)
-  const { code, notices } = await sessions('10.0.0.7')
-  assert.equal(code, 1)
-  assert.match(notices.join(), /ADMIN_REQUEST_UNSUPPORTED/)
 })
 
 it('locks shows the holder and the waiter, and prints their names as text', async () => {

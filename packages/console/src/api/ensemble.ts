@@ -1,9 +1,10 @@
 /** The state of the ensemble. The frame polls it on every page, which also detects a lost and a restored connection. */
 import { effect, signal } from '@preact/signals'
+import type { ApiError } from '@quorate/admin/v1/client/api-error'
 import type { Ensemble } from '@quorate/admin/v1/contract/ensemble'
 import { authorization } from './credentials.ts'
 import { poll } from './poll.ts'
-import { type ApiError, request } from './request.ts'
+import { request } from './request.ts'
 import type { Resource } from './use-resource.ts'
 
 const refreshMs = 1_000
@@ -24,7 +25,7 @@ export function trackEnsemble(): () => void {
     void [authorization.value, reloadCount.value]
     return poll(async (aborted) => {
       try {
-        const data = await request<Ensemble>('v1/ensemble', { signal: aborted, timeoutMs })
+        const data = await request('GET /v1/ensemble', { signal: aborted, timeoutMs })
         ensemble.value = { data, error: undefined, isLoading: false, reload }
       } catch (failure) {
         if (aborted.aborted) return

@@ -1,10 +1,11 @@
 /** Who the user is, and what the server lets the user do. */
 import { batch, computed, effect, signal } from '@preact/signals'
+import { ApiError } from '@quorate/admin/v1/client/api-error'
 import type { WhoAmI } from '@quorate/admin/v1/contract/identity'
 import { generation, invalidate } from './connection.ts'
 import { authorization as signedIn, basicAuthorization, setAuthorization } from './credentials.ts'
 import { poll } from './poll.ts'
-import { ApiError, request } from './request.ts'
+import { request } from './request.ts'
 
 const retryMs = 3_000
 
@@ -29,7 +30,7 @@ export async function signIn(
   survivesReload: boolean,
 ): Promise<void> {
   const authorization = basicAuthorization(user, password)
-  const answer = await request<WhoAmI>('v1/whoami', { authorization })
+  const answer = await request('GET /v1/whoami', { authorization })
   if (answer.isPasswordWrong)
     throw new ApiError(401, 'AUTHENTICATION_FAILED', `The password of ${user} is wrong.`)
   batch(() => {
@@ -54,7 +55,7 @@ export function trackIdentity(): () => void {
     void generation.value
     const stop = poll(async (aborted) => {
       try {
-        const answer = await request<WhoAmI>('v1/whoami', { signal: aborted })
+        const answer = await request('GET /v1/whoami', { signal: aborted })
         refusal.value = undefined
         if (answer.isAdministrator || (answer.grants ?? signedIn.peek()) === undefined) stop()
         // The administrator's password has been replaced since the sign-in.

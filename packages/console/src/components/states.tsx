@@ -1,7 +1,7 @@
 /** What a page shows instead of its content, or above it: the loading, empty and error states, and notices. */
+import { ApiError } from '@quorate/admin/v1/client/api-error'
 import type { ComponentChildren } from 'preact'
 import { openSignIn } from '../api/identity.ts'
-import { ApiError } from '../api/request.ts'
 import type { Resource } from '../api/use-resource.ts'
 import type { Tone } from './badge.tsx'
 import { Button } from './button.tsx'

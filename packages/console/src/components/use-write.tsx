@@ -1,6 +1,6 @@
 /** Runs one change at a time, and keeps its error for the form that made it. */
+import { ApiError } from '@quorate/admin/v1/client/api-error'
 import { useState } from 'preact/hooks'
-import { ApiError } from '../api/request.ts'
 import { Notice } from './states.tsx'
 import { UserText } from './user-text.tsx'
 

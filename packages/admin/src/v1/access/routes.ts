@@ -7,10 +7,9 @@ import { replicaOptionsOf } from '@quorate/server/lifecycle/server-options'
 import { saslKeyOf } from '@quorate/security/sasl/user-sasl'
 import { generatePassword } from '@quorate/server/secrets/administrator'
 import { passwordWarnings } from '@quorate/server/secrets/password-warnings'
-import { z } from 'zod'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import * as contract from '../contract/access.ts'
-import { queryBoolean } from '../contract/scalars.ts'
+import { serve } from '../serve-route.ts'
 import { isSuperuser } from '../traffic/subject-check.ts'
 import type { Users } from '../users/users.ts'
 import { AccessStore } from './access-store.ts'
@@ -21,46 +20,11 @@ import { accessReport, compare, sorted } from './report.ts'
 import * as edits from './rule-edits.ts'
 
 const config = { access: 'administrator' } as const
-const dryRunMeaning = 'Only report the effect'
-const inBody = { dryRun: z.boolean().default(false).describe(dryRunMeaning) }
-const inQuery = { dryRun: queryBoolean.default(false).describe(dryRunMeaning) }
-
-function reading<Result>(summary: string, result: Result) {
-  return { config, schema: { summary, response: { 200: result } } }
-}
-
-function changing<Input>(summary: string, input: Input) {
-  return { config, schema: { summary, ...input, response: { 200: contract.accessChangeSchema } } }
-}
-
-const options = {
-  list: reading('The mode, users, grants and revocations', contract.accessSchema),
-  report: reading(
-    'What grants refuse, and grants that would allow it',
-    contract.accessReportSchema,
-  ),
-  mode: changing('Ignore, report or enforce grants', {
-    body: contract.modeSettingSchema.extend(inBody),
-  }),
-  addGrant: changing('Add or replace a grant', { body: contract.accessGrantSchema.extend(inBody) }),
-  removeGrant: changing('Remove a grant', { querystring: contract.grantKeySchema.extend(inQuery) }),
-  addUser: changing('Add a user', { body: contract.newUserSchema.extend(inBody) }),
-  changeUser: changing("Change a user's password or roles", {
-    body: contract.userChangeSchema.extend(inBody),
-  }),
-  removeUser: changing('Remove and revoke a user', {
-    querystring: contract.userRemovalSchema.extend(inQuery),
-  }),
-  revoke: changing('Revoke an identity', { body: contract.revocationSchema.extend(inBody) }),
-  restore: changing('Lift a revocation', {
-    querystring: contract.revocationKeySchema.extend(inQuery),
-  }),
-}
 
 export function registerAccess(app: AdminApp, context: AdminContext, users: Users): void {
   const store = new AccessStore(context, users)
-  app.get('/v1/access', options.list, async (request) => viewOf(await store.read(request)))
-  app.get('/v1/access/report', options.report, async (request) => {
+  serve(app, 'GET /v1/access', { config }, async (request) => viewOf(await store.read(request)))
+  serve(app, 'GET /v1/access/report', { config }, async (request) => {
     const rules = await store.read(request)
     return users.useAsSuperuser(request, (zk) =>
       accessReport(context.requireOperations(), rules, zk),
@@ -71,7 +35,7 @@ export function registerAccess(app: AdminApp, context: AdminContext, users: User
 }
 
 function registerGrants(app: AdminApp, context: AdminContext, store: AccessStore): void {
-  app.put('/v1/access/mode', options.mode, async (request) => {
+  serve(app, 'PUT /v1/access/mode', { config }, async (request) => {
     const { mode, dryRun } = request.body
     const message = `Set the mode of grants to ${mode}.`
     if (mode !== 'enforce') return store.change(request, () => ({ mode, message }), { dryRun })
@@ -93,13 +57,13 @@ function registerGrants(app: AdminApp, context: AdminContext, store: AccessStore
     return store.change(request, enforce, { dryRun, refusals })
   })
 
-  app.put('/v1/access/grants', options.addGrant, (request) => {
+  serve(app, 'PUT /v1/access/grants', { config }, (request) => {
     const { subject, path, allow, dryRun } = request.body
     const grant = { subject: edits.fullSubject(subject), path, allow }
     return store.change(request, (rules) => edits.addGrant(rules, grant), { dryRun })
   })
 
-  app.delete('/v1/access/grants', options.removeGrant, (request) => {
+  serve(app, 'DELETE /v1/access/grants', { config }, (request) => {
     const key = { ...request.query, subject: edits.fullSubject(request.query.subject) }
     return store.change(request, (rules) => edits.removeGrant(rules, key), request.query)
   })
@@ -118,7 +82,7 @@ function registerUsers(app: AdminApp, context: AdminContext, store: AccessStore)
     return { password, generated: given === undefined ? text : undefined, warnings }
   }
 
-  app.post('/v1/access/users', options.addUser, (request) => {
+  serve(app, 'POST /v1/access/users', { config }, (request) => {
     const { body } = request
     if (isSuperuser(`user:${body.name}`, context))
       throw edits.invalid(`${body.name} is the name of a superuser. Choose another.`)
@@ -129,17 +93,21 @@ function registerUsers(app: AdminApp, context: AdminContext, store: AccessStore)
     })
   })
 
-  app.patch('/v1/access/users', options.changeUser, (request) => {
+  serve(app, 'PATCH /v1/access/users', { config }, (request) => {
     const { name, roles, rotation: asked, dryRun } = request.body
     if ((roles ?? asked) === undefined) throw edits.invalid('Give roles, a rotation or both.')
-    const rotation = asked && { ...asked, ...newPassword(name, asked.password), wallMs: Date.now() }
+    const rotation = asked && {
+      ...asked,
+      ...newPassword(name, asked.password),
+      wallMs: Date.now(),
+    }
     return store.change(request, (rules) => edits.changeUser(rules, name, roles, rotation), {
       ...rotation,
       dryRun,
     })
   })
 
-  app.delete('/v1/access/users', options.removeUser, (request) => {
+  serve(app, 'DELETE /v1/access/users', { config }, (request) => {
     const { name, ...flags } = request.query
     return store.change(request, (rules) => edits.removeUser(rules, name), {
       ...flags,
@@ -147,7 +115,7 @@ function registerUsers(app: AdminApp, context: AdminContext, store: AccessStore)
     })
   })
 
-  app.put('/v1/access/revocations', options.revoke, (request) => {
+  serve(app, 'PUT /v1/access/revocations', { config }, (request) => {
     const subject = edits.fullSubject(request.body.subject)
     if (isSuperuser(subject, context))
       throw edits.invalid(
@@ -159,7 +127,7 @@ function registerUsers(app: AdminApp, context: AdminContext, store: AccessStore)
     })
   })
 
-  app.delete('/v1/access/revocations', options.restore, (request) => {
+  serve(app, 'DELETE /v1/access/revocations', { config }, (request) => {
     const subject = edits.fullSubject(request.query.subject)
     return store.change(request, (rules) => edits.restore(rules, subject), request.query)
   })

@@ -4,9 +4,9 @@ import type { FastifyRequest } from 'fastify'
 import { requirePastAccess, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
-import * as contract from '../contract/changes.ts'
-import { checkStreamMemory, eventResponse, EventStream } from '../event-stream.ts'
+import { checkStreamMemory, EventStream } from '../event-stream.ts'
 import { limited } from '../limited.ts'
+import { serve } from '../serve-route.ts'
 import { treeError } from '../tree/tree-error.ts'
 import type { UseKind } from '../users/session-pool.ts'
 import type { UserClient } from '../users/user-client.ts'
@@ -18,20 +18,6 @@ import { nodeHistory } from './node-history.ts'
 const streamsMax = 256
 const streamsPerAddressMax = 64
 const historyReadsMax = 4
-
-const schemas = {
-  changes: {
-    summary: 'Stream every change of a node or a subtree, from a cursor',
-    querystring: contract.changesQuerySchema,
-    headers: contract.changesHeadersSchema,
-    response: eventResponse(contract.changeEventSchema),
-  },
-  history: {
-    summary: "List a page of a node's retained changes, newest first",
-    querystring: contract.historyQuerySchema,
-    response: { 200: contract.nodeHistorySchema },
-  },
-}
 
 export function registerChanges(app: AdminApp, context: AdminContext, users: Users): void {
   const stream = limited(streamsMax, 'change streams', streamsPerAddressMax)
@@ -49,15 +35,14 @@ export function registerChanges(app: AdminApp, context: AdminContext, users: Use
         }),
       kind,
     )
-  app.get('/v1/history', { schema: schemas.history }, (request, reply) => {
+  serve(app, 'GET /v1/history', (request, reply) => {
     requirePastAccess(request, 'The history of a node')
     // A user who clicks through the tree abandons reads, which must not keep their places.
     const left = new AbortController()
     reply.raw.once('close', () => left.abort())
     return use(request, (zk) => read(() => nodeHistory(zk, request.query, left.signal)))
   })
-  const options = { schema: schemas.changes, exposeHeadRoute: false }
-  app.get('/v1/changes', options, async (request, reply) => {
+  serve(app, 'GET /v1/changes', { exposeHeadRoute: false }, async (request, reply) => {
     const { accept, 'last-event-id': lastEventId } = request.headers
     // An EventSource reconnects to its first URL, so the header is the newer cursor.
     const query = { ...request.query, from: lastEventId || request.query.from }

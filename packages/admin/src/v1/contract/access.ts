@@ -6,7 +6,7 @@
  * - `/v1/access/grants`: PUT AccessGrant, DELETE GrantKey
  * - `/v1/access/revocations`: PUT Revocation, DELETE RevocationKey
  *
- * Each input also takes `dryRun`. An earlier release refuses that field, and so changes nothing.
+ * Each input also takes `dryRun`.
  */
 import { z } from 'zod'
 import { queryBoolean, sessionIdSchema } from './scalars.ts'

@@ -14,6 +14,9 @@ export const transferSchema = z.object({
 })
 export type Transfer = z.infer<typeof transferSchema>
 
+export const drainQuerySchema = z.object({ serverId: z.coerce.number().int().optional() })
+export type DrainQuery = z.infer<typeof drainQuerySchema>
+
 export const drainBodySchema = z
   .strictObject({
     force: z

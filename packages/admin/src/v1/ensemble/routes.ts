@@ -6,10 +6,8 @@ import { loadIntervalMs } from '@quorate/server/features/diagnosis/load-samples'
 import { type MemberReach, undoReachOf } from '@quorate/server/monitoring/undo-reach'
 import { maySeePast, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
-import { type Autopilot, autopilotSchema, parseAutopilot } from '../contract/autopilot.ts'
-import { ensembleSchema } from '../contract/ensemble.ts'
-import { seriesQuerySchema, seriesSchema } from '../contract/series.ts'
-import { timelineSchema } from '../contract/timeline.ts'
+import { type Autopilot, parseAutopilot } from '../contract/autopilot.ts'
+import { serve } from '../serve-route.ts'
 import { forgottenSubtrees } from '../timeline/forgotten-subtrees.ts'
 import { LargeDeletes } from '../timeline/large-deletes.ts'
 import { MemberRoles } from '../timeline/member-roles.ts'
@@ -32,45 +30,27 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
     return typeof answer === 'string' ? undefined : answer.undoFromMsByGroup
   })
 
-  app.get(
-    '/v1/ensemble',
-    { schema: { summary: 'The members, with role and lag', response: { 200: ensembleSchema } } },
-    async () => {
-      for (const poll of [probes, reaches]) await poll.refresh(context.requireOperations())
-      const operations = context.requireOperations()
-      const others = memberIdsOf(operations).map((id) => reaches.resultOf(id, 3 * intervalMs))
-      const undoFromMs = undoReachOf([operations.inspection.undoReach, ...others])
-      return { ...ensembleView(context, operations, probes), undoFromMs }
-    },
-  )
+  serve(app, 'GET /v1/ensemble', async () => {
+    for (const poll of [probes, reaches]) await poll.refresh(context.requireOperations())
+    const operations = context.requireOperations()
+    const others = memberIdsOf(operations).map((id) => reaches.resultOf(id, 3 * intervalMs))
+    const undoFromMs = undoReachOf([operations.inspection.undoReach, ...others])
+    return { ...ensembleView(context, operations, probes), undoFromMs }
+  })
 
-  app.get(
-    '/v1/timeline',
-    {
-      schema: {
-        summary: 'Roles, elections, stalls, deletes and forgotten values',
-        response: { 200: timelineSchema },
-      },
-    },
-    async (request) => {
-      const operations = context.requireOperations()
-      await Promise.all([probes.refresh(operations), roles.refresh(operations), deletes.refresh()])
-      const timeline = timelineView(operations.diagnosis, roles)
-      if (!maySeePast(request)) return { ...timeline, deletes: [], forgotten: [], needsLogin: true }
-      return {
-        ...timeline,
-        deletes: deletes.shownTo(requireUser(request)),
-        forgotten: forgottenSubtrees(context, requireUser(request)),
-      }
-    },
-  )
+  serve(app, 'GET /v1/timeline', async (request) => {
+    const operations = context.requireOperations()
+    await Promise.all([probes.refresh(operations), roles.refresh(operations), deletes.refresh()])
+    const timeline = timelineView(operations.diagnosis, roles)
+    if (!maySeePast(request)) return { ...timeline, deletes: [], forgotten: [], needsLogin: true }
+    return {
+      ...timeline,
+      deletes: deletes.shownTo(requireUser(request)),
+      forgotten: forgottenSubtrees(context, requireUser(request)),
+    }
+  })
 
-  const schema = {
-    summary: 'The load of this server or of the ensemble over the last five minutes',
-    querystring: seriesQuerySchema,
-    response: { 200: seriesSchema },
-  }
-  app.get('/v1/series', { schema }, ({ query: { since, scope } }) =>
+  serve(app, 'GET /v1/series', ({ query: { since, scope } }) =>
     scope === 'ensemble'
       ? load.since(context.requireOperations(), since)
       : {
@@ -79,11 +59,7 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
         },
   )
 
-  app.get(
-    '/v1/autopilot',
-    { schema: { summary: "Autopilot's state and decisions", response: { 200: autopilotSchema } } },
-    () => autopilot.read(context.requireOperations()),
-  )
+  serve(app, 'GET /v1/autopilot', () => autopilot.read(context.requireOperations()))
 }
 
 interface Question {

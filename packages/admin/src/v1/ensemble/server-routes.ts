@@ -3,7 +3,8 @@ import type { ServerOperations } from '@quorate/server/server-operations'
 import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
 import { requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
-import { type ServerEntry, type ServerProfile, serversSchema } from '../contract/servers.ts'
+import type { ServerEntry, ServerProfile } from '../contract/servers.ts'
+import { serve } from '../serve-route.ts'
 import { askMember } from './ask-member.ts'
 import { isUnreachable, memberIdsOf, MemberPoll } from './member-poll.ts'
 import { MemberProbes, type ProbeResult } from './member-probes.ts'
@@ -13,11 +14,6 @@ import { differencesOf } from './server-differences.ts'
 const ageMsMax = 10_000
 const waitMsMax = 2_500
 
-const schema = {
-  summary: 'The version, settings, resources and warnings of each member, and their differences',
-  response: { 200: serversSchema },
-}
-
 export function registerServers(app: AdminApp, context: AdminContext): void {
   const probes = new MemberProbes(context.config)
   const profiles = new MemberPoll<ServerProfile | NoAnswer>(
@@ -25,7 +21,7 @@ export function registerServers(app: AdminApp, context: AdminContext): void {
       isUnreachable(operations, id) ? 'unreachable' : await profileOf(operations, id),
     waitMsMax,
   )
-  app.get('/v1/servers', { schema }, async (request) => {
+  serve(app, 'GET /v1/servers', async (request) => {
     const operations = context.requireOperations()
     const { serverId } = operations.inspection
     const [own] = await Promise.all([

@@ -2,12 +2,8 @@
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
-import {
-  type BackupList,
-  backupListSchema,
-  type Backups,
-  backupsSchema,
-} from '../contract/backups.ts'
+import { type BackupList, backupListSchema, type Backups } from '../contract/backups.ts'
+import { serve } from '../serve-route.ts'
 import { logRequest } from './routes.ts'
 
 /** The errors of `POST /v1/backups` and `GET /v1/backups/list`. */
@@ -20,48 +16,27 @@ export type BackupRequestErrorCode =
 /** Requests to a bucket cost money, and any user can ask for the list. */
 const listKeptMs = 3_000
 
-const response = { 200: backupsSchema }
-
 export function registerBackups(app: AdminApp, context: AdminContext): void {
-  app.get(
-    '/v1/backups',
-    { schema: { summary: 'The backup schedule and the last good backup', response } },
-    () => backupsView(context),
-  )
+  serve(app, 'GET /v1/backups', () => backupsView(context))
 
   let list: Promise<BackupList> | undefined
-  const listSchema = {
-    summary: 'The times that can be restored',
-    response: { 200: backupListSchema },
-  }
-  app.get('/v1/backups/list', { schema: listSchema }, () => {
+  serve(app, 'GET /v1/backups/list', () => {
     list ??= readList(context).finally(() =>
       setTimeout(() => (list = undefined), listKeptMs).unref(),
     )
     return list
   })
 
-  app.post(
-    '/v1/backups',
-    {
-      config: { access: 'administrator' },
-      schema: { summary: 'Take a backup now, and wait until it is verified', response },
-    },
-    async (request) => {
-      const { backups } = context.requireOperations()
-      if (backups === undefined)
-        throw refusal(
-          409,
-          'BACKUP_NOT_CONFIGURED',
-          'Set quorate.backup.dir, or use "quorate backup"',
-        )
-      logRequest(context, request, 'take a backup')
-      await backups.takeNow().catch((error: unknown) => {
-        throw refusal(503, 'BACKUP_FAILED', (error as Error).message)
-      })
-      return backupsView(context)
-    },
-  )
+  serve(app, 'POST /v1/backups', { config: { access: 'administrator' } }, async (request) => {
+    const { backups } = context.requireOperations()
+    if (backups === undefined)
+      throw refusal(409, 'BACKUP_NOT_CONFIGURED', 'Set quorate.backup.dir, or use "quorate backup"')
+    logRequest(context, request, 'take a backup')
+    await backups.takeNow().catch((error: unknown) => {
+      throw refusal(503, 'BACKUP_FAILED', (error as Error).message)
+    })
+    return backupsView(context)
+  })
 }
 
 async function readList(context: AdminContext): Promise<BackupList> {

@@ -6,7 +6,8 @@ import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
 import { failedReload, type ReloadOutcome } from '@quorate/server/lifecycle/config-reloader'
 import { authenticate } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
-import { reloadOutcomeSchema, reloadSchema } from '../contract/maintenance.ts'
+import { reloadOutcomeSchema } from '../contract/maintenance.ts'
+import { serve } from '../serve-route.ts'
 import { logRequest } from './routes.ts'
 
 const outcomeByNoAnswer: Readonly<Record<NoAnswer, ReloadOutcome>> = {
@@ -26,13 +27,8 @@ const outcomeByNoAnswer: Readonly<Record<NoAnswer, ReloadOutcome>> = {
 
 const othersFirstMsMax = 5_000
 
-const schema = {
-  summary: 'Make every member read its configuration again',
-  response: { 200: reloadSchema },
-}
-
 export function registerReload(app: AdminApp, context: AdminContext): void {
-  app.post('/v1/reload', { config: { access: 'administrator' }, schema }, async (request) => {
+  serve(app, 'POST /v1/reload', { config: { access: 'administrator' } }, async (request) => {
     const { inspection, members, audit } = context.requireOperations()
     const { serverId, membership } = inspection
     const { address: ip, identities } = authenticate(request)

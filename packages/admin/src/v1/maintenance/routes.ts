@@ -6,17 +6,11 @@ import {
 } from '@quorate/server/features/maintenance/maintenance-error'
 import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
 import type { FastifyRequest } from 'fastify'
-import { z } from 'zod'
 import { authenticate } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
-import {
-  type Drain,
-  drainBodySchema,
-  drainSchema,
-  transferBodySchema,
-  transferSchema,
-} from '../contract/maintenance.ts'
+import type { Drain, DrainQuery } from '../contract/maintenance.ts'
+import { serve } from '../serve-route.ts'
 
 const statusesByCode: Readonly<Record<MaintenanceErrorCode, number>> = {
   TRANSFER_UNSUPPORTED: 409,
@@ -25,28 +19,6 @@ const statusesByCode: Readonly<Record<MaintenanceErrorCode, number>> = {
   SERVER_STOPPING: 409,
   NO_LEADER: 503,
   TRANSFER_FAILED: 503,
-}
-
-const querystring = z.object({ serverId: z.coerce.number().int().optional() })
-
-const schemas = {
-  transfer: {
-    summary: 'Make another voter the leader, and wait until it serves',
-    body: transferBodySchema,
-    response: { 200: transferSchema },
-  },
-  status: { summary: "The state of this server's drain", response: { 200: drainSchema } },
-  drain: {
-    summary: "Begin to hand over this server's leaderships and move its clients away",
-    querystring,
-    body: drainBodySchema,
-    response: { 200: drainSchema },
-  },
-  undo: {
-    summary: 'End the drain, and accept clients again',
-    querystring,
-    response: { 200: drainSchema },
-  },
 }
 
 const config = { access: 'administrator' } as const
@@ -70,7 +42,7 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
     make: (maintenance: Maintenance) => Result | Promise<Result>,
   ): Promise<Result> {
     const { maintenance, inspection } = context.requireOperations()
-    const { serverId = inspection.serverId } = request.query as z.infer<typeof querystring>
+    const { serverId = inspection.serverId } = request.query as DrainQuery
     if (serverId !== inspection.serverId) {
       const message = `This is server ${inspection.serverId}, not ${serverId}. Use that server's own address.`
       throw new HttpError(421, 'INVALID_REQUEST', message)
@@ -91,19 +63,19 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
     return { serverId, address, ...maintenance.status }
   }
 
-  app.post('/v1/leader/transfer', { config, schema: schemas.transfer }, (request) => {
+  serve(app, 'POST /v1/leader/transfer', { config }, (request) => {
     const to = request.body?.to
     const description = `transfer the leadership${to === undefined ? '' : ` to server ${to}`}`
     return change(request, description, (maintenance) => maintenance.transferLeadership({ to }))
   })
-  app.get('/v1/drain', { schema: schemas.status }, status)
-  app.post('/v1/drain', { config, schema: schemas.drain }, async (request) => {
+  serve(app, 'GET /v1/drain', status)
+  serve(app, 'POST /v1/drain', { config }, async (request) => {
     const force = request.body?.force
     const description = `drain this server${force === true ? ' by force' : ''}`
     await change(request, description, (maintenance) => maintenance.drain({ force }))
     return status()
   })
-  app.delete('/v1/drain', { config, schema: schemas.undo }, async (request) => {
+  serve(app, 'DELETE /v1/drain', { config }, async (request) => {
     await change(request, 'undo the drain', (maintenance) => maintenance.undoDrain())
     return status()
   })

@@ -4,17 +4,9 @@ import type { AdminCall, AdminReply } from '@quorate/partition/admin/admin-messa
 import type { FastifyRequest } from 'fastify'
 import { requireAdministrator } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
-import {
-  partitionMoveBodySchema,
-  type PartitionPlace,
-  partitionPlaceSchema,
-  type Partitions,
-  partitionsSchema,
-  type PartitionUnitPage,
-  partitionUnitPageSchema,
-  partitionUnitsQuerySchema,
-} from '../contract/partitions.ts'
+import type { PartitionPlace, Partitions, PartitionUnitPage } from '../contract/partitions.ts'
 import { logRequest } from '../maintenance/routes.ts'
+import { serve } from '../serve-route.ts'
 import { treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
 
@@ -28,24 +20,6 @@ const off: Partitions = {
   moves: [],
   moveCount: 0,
   decisions: [],
-}
-
-const schemas = {
-  overview: {
-    summary:
-      "The groups of a partitioned ensemble, the moves in flight and the balancer's decisions",
-    response: { 200: partitionsSchema },
-  },
-  units: {
-    summary: 'List a page of the units, with their groups and load',
-    querystring: partitionUnitsQuerySchema,
-    response: { 200: partitionUnitPageSchema },
-  },
-  move: {
-    summary: 'Begin to move a unit to another group',
-    body: partitionMoveBodySchema,
-    response: { 200: partitionPlaceSchema },
-  },
 }
 
 export function registerPartitions(app: AdminApp, context: AdminContext, users: Users): void {
@@ -73,13 +47,13 @@ export function registerPartitions(app: AdminApp, context: AdminContext, users: 
     return reply.result as Result
   }
 
-  app.get('/v1/partitions', { schema: schemas.overview }, async (request) =>
+  serve(app, 'GET /v1/partitions', async (request) =>
     isEnabled ? { ...(await ask<Partitions>(request, { type: 'overview' })), enabled: true } : off,
   )
-  app.get('/v1/partitions/units', { schema: schemas.units }, (request) =>
+  serve(app, 'GET /v1/partitions/units', (request) =>
     ask<PartitionUnitPage>(request, { ...request.query, type: 'units' }),
   )
-  app.post('/v1/partitions/moves', { schema: schemas.move }, async (request) => {
+  serve(app, 'POST /v1/partitions/moves', async (request) => {
     if (context.config.partitions?.requiresAdministrator === true) requireAdministrator(request)
     const { unit, to } = request.body
     const place = await ask<PartitionPlace>(request, { ...request.body, type: 'move' })

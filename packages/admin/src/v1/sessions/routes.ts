@@ -5,15 +5,9 @@ import { mayUseWord, requirePastAccess, requireUser } from '../../access/access.
 import { isGranted } from '../../access/grants.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
-import {
-  type Session,
-  type SessionDetail,
-  sessionDetailSchema,
-  sessionPageSchema,
-  sessionParamsSchema,
-  sessionsQuerySchema,
-} from '../contract/sessions.ts'
+import type { Session, SessionDetail } from '../contract/sessions.ts'
 import { logRequest } from '../maintenance/routes.ts'
+import { serve } from '../serve-route.ts'
 import type { Users } from '../users/users.ts'
 import { endSession } from './end-session.ts'
 import {
@@ -32,53 +26,33 @@ import { endedSessionView, liveSessionView } from './session-view.ts'
 export function registerSessions(app: AdminApp, context: AdminContext, users: Users): void {
   registerEnd(app, context)
   const filterOf = sessionFilter(users)
-  app.get(
-    '/v1/sessions',
-    {
-      schema: {
-        summary: 'Live or recently ended sessions',
-        querystring: sessionsQuerySchema,
-        response: { 200: sessionPageSchema },
-      },
-    },
-    async (request) => {
-      const { state, search, limit, after } = request.query
-      if (state !== 'live') requirePastAccess(request, 'The list of ended sessions')
-      const operations = context.requireOperations()
-      const { diagnosis, partitions } = operations
-      const filter = search === undefined ? undefined : await filterOf(request, search)
-      let page
-      if (state !== 'live') page = endedPage(diagnosis, state, { limit, after }, filter)
-      else if (filter === undefined) page = await livePage(operations, limit, after)
-      else page = await searchedPage(operations, { limit, after }, filter)
-      const sessions = page.sessions.map((it) =>
-        redacted(request, partitions ? withPartitionedCounts(it, partitions) : it),
-      )
-      return { serverId: diagnosis.serverId, ...page, sessions }
-    },
-  )
+  serve(app, 'GET /v1/sessions', async (request) => {
+    const { state, search, limit, after } = request.query
+    if (state !== 'live') requirePastAccess(request, 'The list of ended sessions')
+    const operations = context.requireOperations()
+    const { diagnosis, partitions } = operations
+    const filter = search === undefined ? undefined : await filterOf(request, search)
+    let page
+    if (state !== 'live') page = endedPage(diagnosis, state, { limit, after }, filter)
+    else if (filter === undefined) page = await livePage(operations, limit, after)
+    else page = await searchedPage(operations, { limit, after }, filter)
+    const sessions = page.sessions.map((it) =>
+      redacted(request, partitions ? withPartitionedCounts(it, partitions) : it),
+    )
+    return { serverId: diagnosis.serverId, ...page, sessions }
+  })
 
-  app.get(
-    '/v1/sessions/:id',
-    {
-      schema: {
-        summary: 'One session, with its ephemeral nodes and watches, or the cause of its end',
-        params: sessionParamsSchema,
-        response: { 200: sessionDetailSchema },
-      },
-    },
-    async (request) => {
-      const id = BigInt(request.params.id) as SessionId
-      const inRoot = await sessionDetail(request, context, id)
-      const detail = await withAllGroups(inRoot, request, context, users)
-      const isVisible = (path: string): boolean => isGranted(context, requireUser(request), path)
-      return {
-        ...redacted(request, detail),
-        ephemerals: detail.ephemerals.filter(isVisible),
-        watches: detail.watches.filter(({ path }) => isVisible(path)),
-      }
-    },
-  )
+  serve(app, 'GET /v1/sessions/:id', async (request) => {
+    const id = BigInt(request.params.id) as SessionId
+    const inRoot = await sessionDetail(request, context, id)
+    const detail = await withAllGroups(inRoot, request, context, users)
+    const isVisible = (path: string): boolean => isGranted(context, requireUser(request), path)
+    return {
+      ...redacted(request, detail),
+      ephemerals: detail.ephemerals.filter(isVisible),
+      watches: detail.watches.filter(({ path }) => isVisible(path)),
+    }
+  })
 }
 
 /** As in the traffic report, only an administrator sees who a client is. */
@@ -117,12 +91,8 @@ async function withAllGroups(
 }
 
 function registerEnd(app: AdminApp, context: AdminContext): void {
-  const schema = {
-    summary: 'End a session as an expiry does, and wait until its ephemeral nodes are deleted',
-    params: sessionParamsSchema,
-  }
   const config = { access: 'administrator' } as const
-  app.delete('/v1/sessions/:id', { config, schema }, async (request, reply) => {
+  serve(app, 'DELETE /v1/sessions/:id', { config }, async (request, reply) => {
     const id = BigInt(request.params.id) as SessionId
     const operations = context.requireOperations()
     logRequest(context, request, `end session ${formatSessionId(id)}`)

@@ -7,16 +7,11 @@ import { requireGrants, requireUser, requireWritable } from '../../access/access
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { announcedBytesOf, readBody } from '../../app/request-body.ts'
 import { HttpError } from '../../http-error.ts'
-import {
-  exportQuerySchema,
-  type Import,
-  importQuerySchema,
-  importSchema,
-  subtreeBytesMax,
-} from '../contract/subtree.ts'
+import { type Import, subtreeBytesMax } from '../contract/subtree.ts'
 import { JobQueue } from '../jobs/job-queue.ts'
 import type { JobFailure } from '../jobs/job-session.ts'
 import { jobLimitOf, runInThread } from '../jobs/job-thread.ts'
+import { serve } from '../serve-route.ts'
 import { treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
 import type { Exported, ExportJob, ImportJob } from './subtree-worker.ts'
@@ -27,18 +22,6 @@ const statusByCode: Readonly<Record<string, number>> = {
   IMPORT_NODE_EXISTS: 409,
   IMPORT_INCOMPLETE: 409,
   SERVER_UNREACHABLE: 503,
-}
-
-const schemas = {
-  export: {
-    summary: 'Download a subtree, as `quorate export` writes it',
-    querystring: exportQuerySchema,
-  },
-  import: {
-    summary: 'Preview or run the import of an export, which is sent as application/octet-stream',
-    querystring: importQuerySchema,
-    response: { 200: importSchema },
-  },
 }
 
 export function registerSubtrees(
@@ -56,7 +39,7 @@ export function registerSubtrees(
     return users.use(reply.request, () => queue.run(requireUser(reply.request), job))
   }
 
-  app.get('/v1/export', { schema: schemas.export }, async (request, reply) => {
+  serve(app, 'GET /v1/export', async (request, reply) => {
     const { query } = request
     requireGrants(request, query.path)
     const command = `quorate export ${shellWord(query.path)}`
@@ -80,8 +63,7 @@ export function registerSubtrees(
     const uploadsOfOthers = new JobQueue()
     scope.removeAllContentTypeParsers()
     scope.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))
-    const options = { schema: schemas.import, config: { changesNothing: true } }
-    scope.post('/v1/import', options, (request, reply) => {
+    serve(scope, 'POST /v1/import', { config: { changesNothing: true } }, (request, reply) => {
       const { query } = request
       const writes = query.preview !== true
       if (writes) requireWritable(request)

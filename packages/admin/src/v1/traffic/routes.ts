@@ -11,15 +11,8 @@ import { mayUseWord, requireUser } from '../../access/access.ts'
 import { isGranted } from '../../access/grants.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
-import {
-  limitListSchema,
-  limitSettingSchema,
-  limitSubjectSchema,
-  storedLimitSchema,
-  trafficQuerySchema,
-  trafficSchema,
-} from '../contract/traffic.ts'
 import { logRequest } from '../maintenance/routes.ts'
+import { serve } from '../serve-route.ts'
 import { browsablePrefixes } from '../sessions/partitioned-session.ts'
 import { changeSetting, readSetting, type StoredSetting } from '../stored-setting.ts'
 import type { Users } from '../users/users.ts'
@@ -33,28 +26,9 @@ const stored: StoredSetting<readonly Limit[]> = {
   format: formatLimits,
 }
 
-const schemas = {
-  traffic: {
-    summary: "The ensemble's busiest clients and paths in the last few seconds",
-    querystring: trafficQuerySchema,
-    response: { 200: trafficSchema },
-  },
-  list: { summary: 'The limits, with their current use', response: { 200: limitListSchema } },
-  set: {
-    summary: 'Set or replace the limit of an identity, an address range or a subtree',
-    body: limitSettingSchema,
-    response: { 200: storedLimitSchema },
-  },
-  remove: {
-    summary: 'Remove a limit',
-    querystring: limitSubjectSchema,
-    response: { 200: limitSubjectSchema },
-  },
-}
-
 export function registerTraffic(app: AdminApp, context: AdminContext, users: Users): void {
   const poll = new TrafficPoll()
-  app.get('/v1/traffic', { schema: schemas.traffic }, async (request) => {
+  serve(app, 'GET /v1/traffic', async (request) => {
     const reports = await poll.read(context.requireOperations())
     const user = requireUser(request)
     const traffic = mayUseWord(request, 'wchp')
@@ -76,12 +50,12 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
   })
 
   const config = { access: 'administrator' } as const
-  app.get('/v1/limits', { config, schema: schemas.list }, async (request) => {
+  serve(app, 'GET /v1/limits', { config }, async (request) => {
     const limits = await users.useAsSuperuser(request, (zk) => readSetting(zk, stored))
     return limitsInUse(limits, await poll.read(context.requireOperations()))
   })
 
-  app.put('/v1/limits', { config, schema: schemas.set }, async (request) => {
+  serve(app, 'PUT /v1/limits', { config }, async (request) => {
     const limit = request.body
     if (limitMeasures.every((measure) => limit[measure] === undefined)) {
       const message = `A limit needs at least one of ${limitMeasures.join(', ')}.`
@@ -100,7 +74,7 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
     return { ...limit, warning }
   })
 
-  app.delete('/v1/limits', { config, schema: schemas.remove }, async (request) => {
+  serve(app, 'DELETE /v1/limits', { config }, async (request) => {
     const name = limitName(request.query)
     await users.useAsSuperuser(request, (zk) =>
       changeSetting(zk, stored, (limits) => {

@@ -1,50 +1,14 @@
 /** The routes that read and change single nodes. */
 import { posix } from 'node:path'
 import type { AdminApp } from '../../admin-context.ts'
-import * as contract from '../contract/nodes.ts'
+import { serve } from '../serve-route.ts'
 import type { Users } from '../users/users.ts'
 import type { ChildLists } from './child-lists.ts'
 import { aclJson, aclOf, statJson, valueBytes, valueJson } from './node-json.ts'
 import { createNode, deleteNode, writeExpecting } from './node-writes.ts'
 
-const schemas = {
-  get: {
-    summary: "Read a node's value, Stat and ACL",
-    querystring: contract.nodeQuerySchema,
-    response: { 200: contract.treeNodeSchema },
-  },
-  create: {
-    summary: 'Create a node',
-    querystring: contract.createNodeQuerySchema,
-    body: contract.createNodeBodySchema,
-    response: { 201: contract.writtenNodeSchema },
-  },
-  set: {
-    summary: "Replace a node's value",
-    querystring: contract.nodeQuerySchema,
-    body: contract.setValueBodySchema,
-    response: { 200: contract.writtenNodeSchema },
-  },
-  delete: {
-    summary: 'Delete a node or a subtree',
-    querystring: contract.deleteNodeQuerySchema,
-    response: { 200: contract.deletedNodesSchema },
-  },
-  getAcl: {
-    summary: "Read a node's ACL",
-    querystring: contract.nodeQuerySchema,
-    response: { 200: contract.nodeAclSchema },
-  },
-  setAcl: {
-    summary: "Replace a node's ACL",
-    querystring: contract.nodeQuerySchema,
-    body: contract.setAclBodySchema,
-    response: { 200: contract.writtenNodeSchema },
-  },
-}
-
 export function registerNodeReads(app: AdminApp, users: Users): void {
-  app.get('/v1/node', { schema: schemas.get }, (request) =>
+  serve(app, 'GET /v1/node', (request) =>
     users.use(request, async (zk) => {
       const { path } = request.query
       // The ACL is read last. If it has changed since the Stat was read, an edit of it then conflicts.
@@ -57,7 +21,7 @@ export function registerNodeReads(app: AdminApp, users: Users): void {
       return { path, ...json, descendantCount }
     }),
   )
-  app.get('/v1/acl', { schema: schemas.getAcl }, (request) =>
+  serve(app, 'GET /v1/acl', (request) =>
     users.use(request, async (zk) => {
       const { path } = request.query
       const { acl, stat } = await zk.getAcl(path)
@@ -72,7 +36,7 @@ export function registerNodeWrites(
   lists: ChildLists,
   requestBytesMax: number,
 ): void {
-  app.post('/v1/node', { schema: schemas.create }, (request, reply) =>
+  serve(app, 'POST /v1/node', (request, reply) =>
     users.use(request, async (zk) => {
       const { path, stat } = await createNode(zk, request.query.path, request.body, requestBytesMax)
       lists.forget(posix.dirname(path))
@@ -80,7 +44,7 @@ export function registerNodeWrites(
       return { path, stat: statJson(stat) }
     }),
   )
-  app.put('/v1/node', { schema: schemas.set }, (request) =>
+  serve(app, 'PUT /v1/node', (request) =>
     users.use(request, async (zk) => {
       const { path } = request.query
       const { value, version, czxid } = request.body
@@ -90,7 +54,7 @@ export function registerNodeWrites(
       return { path, stat: statJson(stat) }
     }),
   )
-  app.put('/v1/acl', { schema: schemas.setAcl }, (request) =>
+  serve(app, 'PUT /v1/acl', (request) =>
     users.use(request, async (zk) => {
       const { path } = request.query
       const { acl, aversion: version, czxid } = request.body
@@ -100,7 +64,7 @@ export function registerNodeWrites(
       return { path, stat: statJson(stat) }
     }),
   )
-  app.delete('/v1/node', { schema: schemas.delete }, (request) =>
+  serve(app, 'DELETE /v1/node', (request) =>
     users.use(request, async (zk) => {
       const { query } = request
       const deletedCount = await writeExpecting(zk, { ...query, field: 'version' }, () =>

@@ -3,18 +3,9 @@ import { memoryBudgetOf } from '@quorate/server/memory/memory-budget'
 import type { FastifyRequest } from 'fastify'
 import { requireGrants, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
-import { lockListSchema, locksQuerySchema } from '../contract/locks.ts'
-import {
-  childNamesQuerySchema,
-  childNamesSchema,
-  childrenPageSchema,
-  childrenQuerySchema,
-} from '../contract/nodes.ts'
-import { searchQuerySchema, searchResultSchema } from '../contract/search.ts'
-import { treeUsageQuerySchema, treeUsageSchema } from '../contract/tree-usage.ts'
-import { watchBodySchema, watchEventSchema } from '../contract/watch.ts'
-import { checkStreamMemory, eventResponse } from '../event-stream.ts'
+import { checkStreamMemory } from '../event-stream.ts'
 import { limited } from '../limited.ts'
+import { serve } from '../serve-route.ts'
 import type { UserClient } from '../users/user-client.ts'
 import type { Users } from '../users/users.ts'
 import { ChildLists } from './child-lists.ts'
@@ -32,39 +23,6 @@ const usageScansPerAddressMax = 2
 const answerMsMax = 30_000
 const streamsMax = 32
 
-const schemas = {
-  children: {
-    summary: "List a page of a node's children",
-    querystring: childrenQuerySchema,
-    response: { 200: childrenPageSchema },
-  },
-  childNames: {
-    summary: "List a page of the names of a node's children, without reading the whole list",
-    querystring: childNamesQuerySchema,
-    response: { 200: childNamesSchema },
-  },
-  search: {
-    summary: 'Find text in the names or values of a subtree',
-    querystring: searchQuerySchema,
-    response: { 200: searchResultSchema },
-  },
-  locks: {
-    summary: 'List the locks of a subtree, with their holders and waiters',
-    querystring: locksQuerySchema,
-    response: { 200: lockListSchema },
-  },
-  usage: {
-    summary: 'Sum up the nodes, bytes, ephemeral nodes and watches of the subtrees of a path',
-    querystring: treeUsageQuerySchema,
-    response: { 200: treeUsageSchema },
-  },
-  watch: {
-    summary: 'Stream the latest states of some nodes',
-    body: watchBodySchema,
-    response: eventResponse(watchEventSchema),
-  },
-}
-
 /** Requires a grant for the path. Above a granted subtree, a scan would seem to find nothing, and a cached list would show too much. */
 async function preHandler(request: FastifyRequest): Promise<void> {
   requireGrants(request, (request.query as { readonly path?: string }).path ?? '/')
@@ -77,20 +35,20 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
   app.addHook('onClose', async () => lists.clear())
   registerNodeReads(app, users)
   registerNodeWrites(app, users, lists, context.config.juteMaxBuffer)
-  app.get('/v1/children', { schema: schemas.children, preHandler }, (request) =>
+  serve(app, 'GET /v1/children', { preHandler }, (request) =>
     users.use(request, (zk) => childrenPage(zk, lists, request.query)),
   )
-  app.get('/v1/child-names', { schema: schemas.childNames }, (request) =>
+  serve(app, 'GET /v1/child-names', (request) =>
     users.use(request, (zk) => childNames(zk, request.query)),
   )
-  app.get('/v1/search', { schema: schemas.search, preHandler }, (request) =>
+  serve(app, 'GET /v1/search', { preHandler }, (request) =>
     users.use(request, (zk) => scan(() => search(zk, request.query))),
   )
-  app.get('/v1/locks', { schema: schemas.locks, preHandler }, (request) =>
+  serve(app, 'GET /v1/locks', { preHandler }, (request) =>
     users.use(request, (zk) => scan(() => findLocks(zk, request.query))),
   )
   const sum = limited(usageScansMax, 'usage scans', usageScansPerAddressMax)
-  app.get('/v1/usage', { schema: schemas.usage, preHandler }, (request, reply) => {
+  serve(app, 'GET /v1/usage', { preHandler }, (request, reply) => {
     const left = new AbortController()
     if (reply.raw.destroyed) left.abort()
     reply.raw.once('close', () => left.abort())
@@ -102,8 +60,7 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
     }
     return users.use(request, (zk) => sum(() => run(zk), requireUser(request).address))
   })
-  const watch = { schema: schemas.watch, config: { changesNothing: true } }
-  app.post('/v1/watch', watch, async (request, reply) => {
+  serve(app, 'POST /v1/watch', { config: { changesNothing: true } }, async (request, reply) => {
     checkStreamMemory(app, context)
     const paths = new Set(request.body.paths)
     requireGrants(request, ...paths)

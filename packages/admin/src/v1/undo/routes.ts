@@ -6,9 +6,10 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 import { requireGrants, requirePastAccess, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
-import { type Undo, type UndoQuery, undoQuerySchema, undoSchema } from '../contract/undo.ts'
+import type { Undo, UndoQuery } from '../contract/undo.ts'
 import type { JobQueue } from '../jobs/job-queue.ts'
 import { jobLimitOf, runInThread } from '../jobs/job-thread.ts'
+import { serve } from '../serve-route.ts'
 import type { Users } from '../users/users.ts'
 import type { UndoAnswer, UndoJob } from './undo-worker.ts'
 
@@ -30,9 +31,8 @@ export function registerUndo(
     const job = (displaced: AbortSignal) => undo(context, query, reply, displaced)
     return users.use(request, () => queue.run(requireUser(request), job))
   }
-  const schema = { querystring: undoQuerySchema, response: { 200: undoSchema } }
-  app.get('/v1/undo', { schema: { ...schema, summary: 'Preview the undo of a delete' } }, handle)
-  app.post('/v1/undo', { schema: { ...schema, summary: 'Undo a delete' } }, handle)
+  serve(app, 'GET /v1/undo', handle)
+  serve(app, 'POST /v1/undo', handle)
 }
 
 async function undo(

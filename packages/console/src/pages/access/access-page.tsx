@@ -31,9 +31,9 @@ export function AccessPage() {
   const [change, propose] = useState<Change>()
   // It is kept here, so that a generated password appears even if its form was closed meanwhile.
   const [result, setResult] = useState<AccessChange>()
-  const access = useResource<Access>('v1/access', { refreshMs })
+  const access = useResource('GET /v1/access', { refreshMs })
   const mode = access.data?.mode ?? 'off'
-  const report = useResource<AccessReport>(mode === 'off' ? undefined : 'v1/access/report', {
+  const report = useResource(mode === 'off' ? undefined : 'GET /v1/access/report', {
     refreshMs: reportRefreshMs,
   })
   const reload = (): void => [access, report].forEach((it) => it.reload())

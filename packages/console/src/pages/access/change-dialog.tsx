@@ -1,8 +1,13 @@
 /** The form of one change to the access rules, and the server's answer to it. */
+import {
+  type AccessRequest,
+  asDryRun,
+  needsConfirmation,
+} from '@quorate/admin/v1/client/access-change'
 import type { AccessChange } from '@quorate/admin/v1/contract/access'
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import { request, type RequestOptions } from '../../api/request.ts'
+import { request } from '../../api/request.ts'
 import { Button } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
 import { Field } from '../../components/field.tsx'
@@ -16,9 +21,8 @@ export interface Change {
   readonly isDangerous?: boolean
   /** Text, and inputs with names. */
   readonly content: ComponentChildren
-  readonly route: 'mode' | 'users' | 'grants' | 'revocations'
   /** @param field the value of an input, which is empty for an unchecked box */
-  readonly request: (field: (name: string) => string) => RequestOptions
+  readonly request: (field: (name: string) => string) => AccessRequest
 }
 
 /** Opens the dialog. */
@@ -39,28 +43,21 @@ export function ChangeDialog({ change, reload, onChanged, onClose }: ChangeDialo
     readonly input: string
     readonly answer: AccessChange
   }>()
-  const send = async (options: RequestOptions): Promise<void> => {
-    const route = `v1/access/${change.route}`
-    const input = JSON.stringify(options)
+  const send = async (wanted: AccessRequest): Promise<void> => {
+    const input = JSON.stringify(wanted)
     if (input !== preview?.input) {
-      const part = options.method === 'DELETE' ? 'query' : 'body'
-      const answer = await request<AccessChange>(route, {
-        ...options,
-        [part]: { ...(options[part] as object), dryRun: true },
-      })
-      const { clients, gaps } = answer.impact!
-      if (gaps.length > 0 || clients.some(({ effect }) => effect !== 'expiring'))
-        return setPreview({ input, answer })
+      const answer = await request(wanted.route, asDryRun(wanted))
+      if (needsConfirmation(answer.impact!)) return setPreview({ input, answer })
       // The form may have been cancelled during the dry run.
       if (form.current === null) return
     }
-    onChanged(await request<AccessChange>(route, options))
+    onChanged(await request(wanted.route, wanted))
   }
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
-    const options = change.request((name) => (fields.get(name) as string | null) ?? '')
-    write.run(() => send(options))
+    const wanted = change.request((name) => (fields.get(name) as string | null) ?? '')
+    write.run(() => send(wanted))
   }
   const variant = change.isDangerous === true || preview ? 'danger' : 'primary'
   return (

@@ -1,5 +1,6 @@
 /** The changes that the page offers, each with its form and its request. */
 import type {
+  AccessGrant,
   AccessMode,
   AccessUser,
   GrantKey,
@@ -57,8 +58,7 @@ export const setMode = (mode: AccessMode, warnings: readonly string[]): Change =
   action: 'Switch the mode',
   isDangerous: warnings.length > 0,
   content: [<p>{modeEffects[mode]}</p>, <Warnings texts={warnings} />],
-  route: 'mode',
-  request: () => ({ method: 'PUT', body: { mode } }),
+  request: () => ({ route: 'PUT /v1/access/mode', body: { mode } }),
 })
 
 /** @param name one that clients use already, so a generated password would lock them out */
@@ -70,11 +70,10 @@ export const addUser = (name?: string): Change => ({
     passwordField(name !== undefined),
     rolesField(),
   ],
-  route: 'users',
   request: (field) => {
     const password = field('Password') || undefined
     const roles = rolesIn(field('Roles'))
-    return { method: 'POST', body: { name: field('Name').trim(), password, roles } }
+    return { route: 'POST /v1/access/users', body: { name: field('Name').trim(), password, roles } }
   },
 })
 
@@ -86,11 +85,10 @@ export const rotate = ({ name }: AccessUser): Change => ({
     choiceField('Keep the old one', Object.keys(keepOldHours)),
     <p class="muted">When the old password ends, the connections that use it are closed.</p>,
   ],
-  route: 'users',
   request: (field) => {
     const hours = keepOldHours[field('Keep the old one') as keyof typeof keepOldHours]
     const rotation = { password: field('Password') || undefined, keepOldMs: hours * 3_600_000 }
-    return { method: 'PATCH', body: { name, rotation } }
+    return { route: 'PATCH /v1/access/users', body: { name, rotation } }
   },
 })
 
@@ -98,8 +96,10 @@ export const setRoles = ({ name, roles }: AccessUser): Change => ({
   title: `Change the roles of ${name}`,
   action: 'Set the roles',
   content: rolesField(roles),
-  route: 'users',
-  request: (field) => ({ method: 'PATCH', body: { name, roles: rolesIn(field('Roles')) } }),
+  request: (field) => ({
+    route: 'PATCH /v1/access/users',
+    body: { name, roles: rolesIn(field('Roles')) },
+  }),
 })
 
 export const removeUser = ({ name }: AccessUser): Change => ({
@@ -110,8 +110,10 @@ export const removeUser = ({ name }: AccessUser): Change => ({
     <p>This deletes its grants, revokes its name and closes its connections.</p>,
     endSessionsField(),
   ],
-  route: 'users',
-  request: (field) => ({ method: 'DELETE', query: { name, endSessions: field('end') !== '' } }),
+  request: (field) => ({
+    route: 'DELETE /v1/access/users',
+    query: { name, endSessions: field('end') !== '' },
+  }),
 })
 
 export const addGrant = ({
@@ -131,10 +133,13 @@ export const addGrant = ({
     note && <p>{note}</p>,
     warning && <Notice tone="warning">{visibleText(warning)}</Notice>,
   ],
-  route: 'grants',
   request: (field) => ({
-    method: 'PUT',
-    body: { subject: field('Subject'), path: field('Path'), allow: field('Allow') },
+    route: 'PUT /v1/access/grants',
+    body: {
+      subject: field('Subject'),
+      path: field('Path'),
+      allow: field('Allow') as AccessGrant['allow'],
+    },
   }),
 })
 
@@ -143,8 +148,7 @@ export const removeGrant = ({ subject, path }: GrantKey): Change => ({
   action: 'Remove the grant',
   isDangerous: true,
   content: <UserText text={`${subject} loses its grant on ${path}, also on open connections.`} />,
-  route: 'grants',
-  request: () => ({ method: 'DELETE', query: { subject, path } }),
+  request: () => ({ route: 'DELETE /v1/access/grants', query: { subject, path } }),
 })
 
 export const revoke = (): Change => ({
@@ -156,9 +160,8 @@ export const revoke = (): Change => ({
     textField('Subject', 'A user’s name, x509:SUBJECT or sasl:PRINCIPAL'),
     endSessionsField(),
   ],
-  route: 'revocations',
   request: (field) => ({
-    method: 'PUT',
+    route: 'PUT /v1/access/revocations',
     body: { subject: field('Subject'), endSessions: field('end') !== '' },
   }),
 })
@@ -167,6 +170,5 @@ export const restore = (subject: string): Change => ({
   title: 'Restore this identity?',
   action: 'Restore the identity',
   content: <UserText text={`${subject} can then log in again.`} />,
-  route: 'revocations',
-  request: () => ({ method: 'DELETE', query: { subject } }),
+  request: () => ({ route: 'DELETE /v1/access/revocations', query: { subject } }),
 })

@@ -16,7 +16,7 @@ interface Props {
 }
 
 export function AutopilotPage() {
-  const resource = useResource<Autopilot>('v1/autopilot', { refreshMs: 1_000 })
+  const resource = useResource('GET /v1/autopilot', { refreshMs: 1_000 })
   return (
     <Page
       title="Autopilot"

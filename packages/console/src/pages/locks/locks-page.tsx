@@ -1,5 +1,5 @@
 /** The locks in a subtree, each with its holders and its queue: `#/locks?path=/app`. */
-import type { Lock, LockContender, LockList } from '@quorate/admin/v1/contract/locks'
+import type { Lock, LockContender } from '@quorate/admin/v1/contract/locks'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { startPath } from '../../api/grants.ts'
@@ -62,7 +62,7 @@ const columnsWithoutMode = columns.filter(({ title }) => title !== 'Mode')
 export function LocksPage() {
   const path = route.value.query.get('path') || startPath.value
   const [refreshMs, setRefreshMs] = useState(smallScan.refreshMs)
-  const resource = useResource<LockList>('v1/locks', { query: { path }, refreshMs })
+  const resource = useResource('GET /v1/locks', { query: { path }, refreshMs })
   useEffect(() => {
     const visited = resource.data?.visitedCount
     if (visited !== undefined)

@@ -23,7 +23,7 @@ const columns: readonly Column<Backup>[] = [
 ]
 
 export function BackupList({ onClose }: { readonly onClose: () => void }) {
-  const resource = useResource<List>('v1/backups/list')
+  const resource = useResource('GET /v1/backups/list')
   return (
     <Dialog title="Times that can be restored" onClose={onClose}>
       <Loaded resource={resource}>

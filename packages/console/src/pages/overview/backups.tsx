@@ -27,7 +27,7 @@ const refreshMs = 3_000
 const timeoutMs = 3_600_000
 
 export function BackupCard() {
-  const resource = useResource<Backups>('v1/backups', { refreshMs })
+  const resource = useResource('GET /v1/backups', { refreshMs })
   const [isOpen, setOpen] = useState(false)
   const [isListed, setListed] = useState(false)
   const { data, reload } = resource
@@ -115,6 +115,6 @@ function BackupDialog({
 }
 
 async function takeBackup(): Promise<void> {
-  await request('v1/backups', { method: 'POST', timeoutMs })
+  await request('POST /v1/backups', { timeoutMs })
   toast('The backup is verified')
 }

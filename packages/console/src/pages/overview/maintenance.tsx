@@ -1,6 +1,6 @@
 /** An administrator's controls for planned maintenance. A server drains only itself, so other servers are drained in their own consoles. */
 import type { EnsembleMember } from '@quorate/admin/v1/contract/ensemble'
-import type { Drain, Transfer } from '@quorate/admin/v1/contract/maintenance'
+import type { Drain } from '@quorate/admin/v1/contract/maintenance'
 import { useState } from 'preact/hooks'
 import { ensemble } from '../../api/ensemble.ts'
 import { request } from '../../api/request.ts'
@@ -39,7 +39,7 @@ export function TransferButton({ member }: { readonly member: EnsembleMember }) 
 function TransferDialog({ to, onClose }: { readonly to: number; readonly onClose: () => void }) {
   const write = useWrite(ensemble.value.reload)
   const transfer = async (): Promise<void> => {
-    const done = await request<Transfer>('v1/leader/transfer', { method: 'POST', body: { to } })
+    const done = await request('POST /v1/leader/transfer', { body: { to } })
     toast(`Server ${done.to}${addressSuffix(done.to)} is the leader`)
   }
   return (
@@ -75,7 +75,7 @@ function DrainDialog({
 }) {
   const write = useWrite(reload)
   const force = write.error?.code === 'DRAIN_UNSAFE'
-  const begin = (): Promise<unknown> => request('v1/drain', { method: 'POST', body: { force } })
+  const begin = (): Promise<unknown> => request('POST /v1/drain', { body: { force } })
   return (
     <Confirmation
       title={`Drain this server${addressSuffix(ensemble.value.data?.serverId)}?`}
@@ -129,6 +129,6 @@ export function DrainNotice({ drain: { data, reload }, canUndo }: DrainNoticePro
 }
 
 async function undo(): Promise<void> {
-  await request('v1/drain', { method: 'DELETE' })
+  await request('DELETE /v1/drain')
   toast('This server accepts clients again')
 }

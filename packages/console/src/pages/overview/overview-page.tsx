@@ -1,7 +1,6 @@
 /** The ensemble at a glance: its members, their recent load, and the backups. */
 import './overview.css'
 import type { Drain } from '@quorate/admin/v1/contract/maintenance'
-import type { Series } from '@quorate/admin/v1/contract/series'
 import { ensemble } from '../../api/ensemble.ts'
 import { mayAdminister } from '../../api/identity.ts'
 import { type Resource, useResource } from '../../api/use-resource.ts'
@@ -20,12 +19,12 @@ import { appendSamples, type Sample } from './samples.ts'
 
 export function OverviewPage() {
   const { data } = ensemble.value
-  const series = useResource<Series>('v1/series', {
+  const series = useResource('GET /v1/series', {
     query: { scope: 'ensemble' },
     refreshMs: 1_000,
     increment: { query: (known) => ({ since: known.samples.at(-1)?.time }), merge: appendSamples },
   })
-  const drain = useResource<Drain>('v1/drain', { refreshMs: 1_000 })
+  const drain = useResource('GET /v1/drain', { refreshMs: 1_000 })
   const loads = series.data?.members ?? []
   const latest = series.data?.samples.at(-1)
   return (

@@ -23,7 +23,7 @@ export function MoveDialog({ place: { unit, group }, groups, reload, onClose }: 
   const [to, setTo] = useState(targets.find(({ id }) => id !== 0)?.id ?? 0)
   const write = useWrite(reload)
   const move = async (): Promise<void> => {
-    await request('v1/partitions/moves', { method: 'POST', body: { unit, to } })
+    await request('POST /v1/partitions/moves', { body: { unit, to } })
     toast('The move has begun')
   }
   return (

@@ -1,10 +1,6 @@
 /** The groups of a partitioned ensemble, their units, and what the balancer has decided. */
 import './partitions.css'
-import type {
-  PartitionPlace,
-  Partitions,
-  PartitionUnitPage,
-} from '@quorate/admin/v1/contract/partitions'
+import type { PartitionPlace, Partitions } from '@quorate/admin/v1/contract/partitions'
 import { useState } from 'preact/hooks'
 import { useResource } from '../../api/use-resource.ts'
 import { Card } from '../../components/card.tsx'
@@ -24,7 +20,7 @@ interface Props {
 }
 
 export function PartitionsPage() {
-  const resource = useResource<Partitions>('v1/partitions', { refreshMs })
+  const resource = useResource('GET /v1/partitions', { refreshMs })
   return (
     <Page
       title="Partitions"
@@ -138,7 +134,7 @@ function AllUnits({
 }) {
   const [cursors, setCursors] = useState<readonly string[]>([])
   const query = { limit: unitsPerPage, after: cursors.at(-1) }
-  const resource = useResource<PartitionUnitPage>('v1/partitions/units', { query, refreshMs })
+  const resource = useResource('GET /v1/partitions/units', { query, refreshMs })
   const next = resource.data?.next ?? undefined
   const paging = pageButtons(cursors, next, setCursors)
   return (

@@ -79,7 +79,7 @@ const differenceColumns: readonly Column<ServerDifference>[] = [
 ]
 
 export function ServersPage() {
-  const resource = useResource<Servers>('v1/servers', { refreshMs })
+  const resource = useResource('GET /v1/servers', { refreshMs })
   const id = route.value.query.get('id')
   if (id === null) {
     return (

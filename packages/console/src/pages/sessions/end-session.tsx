@@ -31,7 +31,7 @@ function EndSessionDialog({ session, reload, onClose }: Props & { readonly onClo
   const { id, ephemeralCount } = session
   const write = useWrite(reload)
   const end = async (): Promise<void> => {
-    await request(`v1/sessions/${id}`, { method: 'DELETE' })
+    await request('DELETE /v1/sessions/:id', { params: { id } })
     toast('The session has ended')
   }
   const nodes = ephemeralCount ? formatPlural(ephemeralCount, 'ephemeral node') : 'ephemeral nodes'

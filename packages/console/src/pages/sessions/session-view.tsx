@@ -39,7 +39,8 @@ const disturbanceColumns: readonly Column<Disturbance>[] = [
 
 export function SessionView({ id }: { readonly id: string }) {
   const isValid = /^0x[\da-f]{1,16}$/i.test(id)
-  const resource = useResource<SessionDetail>(isValid ? `v1/sessions/${id}` : undefined, {
+  const resource = useResource(isValid ? 'GET /v1/sessions/:id' : undefined, {
+    params: { id },
     refreshMs,
   })
   if (!isValid) {

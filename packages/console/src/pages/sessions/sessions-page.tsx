@@ -156,7 +156,7 @@ interface ListProps {
 function SessionList({ list, search }: ListProps) {
   const [cursors, setCursors] = useState<readonly string[]>([])
   const query = { state: list.value, search: search || undefined, after: cursors.at(-1) }
-  const resource = useResource<SessionPage>('v1/sessions', {
+  const resource = useResource('GET /v1/sessions', {
     query,
     refreshMs: search === '' ? refreshMs : searchRefreshMs,
   })

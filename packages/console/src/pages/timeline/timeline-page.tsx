@@ -25,7 +25,7 @@ const ranges = [
 ]
 
 export function TimelinePage() {
-  const timeline = useResource<Timeline>('v1/timeline', { refreshMs: 1_000 })
+  const timeline = useResource('GET /v1/timeline', { refreshMs: 1_000 })
   const description =
     timeline.data &&
     `The roles and outages of all servers, and what happened on this one since ${formatDateTime(timeline.data.since)}.`

@@ -21,14 +21,14 @@ export function UndoDialog({
   target,
   onClose,
 }: LargeDelete & { readonly onClose: () => void }) {
-  const preview = useResource<Undo>('v1/undo', { query: { path, ...target }, timeoutMs })
+  const preview = useResource('GET /v1/undo', { query: { path, ...target }, timeoutMs })
   const [outcome, setOutcome] = useState<Undo>()
   const write = useWrite(() => {})
   const plan = outcome === undefined && !isReadOnly.value ? preview.data : undefined
   const partial = plan !== undefined && plan.lost.count > 0
   const apply = async (): Promise<void> => {
     const query = { path, ...plan!.target, partial }
-    setOutcome(await request<Undo>('v1/undo', { method: 'POST', query, timeoutMs }))
+    setOutcome(await request('POST /v1/undo', { query, timeoutMs }))
   }
   return (
     <Dialog title="Undo this delete?" onClose={onClose}>

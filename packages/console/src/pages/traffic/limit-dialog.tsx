@@ -1,5 +1,5 @@
 /** The form that sets or replaces a limit. */
-import type { LimitSetting, LimitSubject, StoredLimit } from '@quorate/admin/v1/contract/traffic'
+import type { LimitSetting, LimitSubject } from '@quorate/admin/v1/contract/traffic'
 import { useState } from 'preact/hooks'
 import { request } from '../../api/request.ts'
 import { Confirmation } from '../../components/confirmation.tsx'
@@ -68,8 +68,7 @@ export function LimitDialog({ subjects, limits, reload, onClose }: LimitDialogPr
     const amounts = given.map(
       ({ key, unit }) => [key, Math.round(Number(texts[key]) * unit)] as const,
     )
-    const { warning } = await request<StoredLimit>('v1/limits', {
-      method: 'PUT',
+    const { warning } = await request('PUT /v1/limits', {
       body: { kind, subject, isReportOnly, ...Object.fromEntries(amounts) },
     })
     toast(warning === undefined ? 'The limit is set' : `The limit is set. ${warning}`)

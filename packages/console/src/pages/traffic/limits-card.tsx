@@ -91,8 +91,7 @@ interface RemoveDialogProps {
 function RemoveDialog({ limit, reload, onClose }: RemoveDialogProps) {
   const write = useWrite(reload)
   const change = async (): Promise<void> => {
-    await request('v1/limits', {
-      method: 'DELETE',
+    await request('DELETE /v1/limits', {
       query: { kind: limit.kind, subject: limit.subject },
     })
     toast('The limit is removed')

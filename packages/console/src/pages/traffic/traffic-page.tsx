@@ -3,7 +3,6 @@ import './traffic.css'
 import type {
   BusyClient,
   BusyPath,
-  LimitList,
   LimitSubject,
   Traffic,
   TrafficQuery,
@@ -65,9 +64,9 @@ const pathColumns: readonly Column<BusyPath>[] = [
 export function TrafficPage() {
   const [sort, setSort] = useState<Sort>('time')
   const [subjects, propose] = useState<readonly LimitSubject[]>()
-  const traffic = useResource<Traffic>('v1/traffic', { query: { sort, limit: 10 }, refreshMs })
+  const traffic = useResource('GET /v1/traffic', { query: { sort, limit: 10 }, refreshMs })
   const isAdministrator = identity.value?.isAdministrator === true
-  const limits = useResource<LimitList>(isAdministrator ? 'v1/limits' : undefined, { refreshMs })
+  const limits = useResource(isAdministrator ? 'GET /v1/limits' : undefined, { refreshMs })
   return (
     <Page
       title="Traffic"

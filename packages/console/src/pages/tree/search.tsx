@@ -1,5 +1,4 @@
 /** Searches names and values, or goes to a path. The address holds the search, so that it can be shared. */
-import type { SearchResult } from '@quorate/admin/v1/contract/search'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useResource } from '../../api/use-resource.ts'
 import { href, navigate } from '../../app/router.ts'
@@ -56,7 +55,7 @@ export function SearchBox({ selected, text }: SearchProps) {
 }
 
 export function SearchResults({ selected, text, under, top }: SearchProps) {
-  const result = useResource<SearchResult>('v1/search', {
+  const result = useResource('GET /v1/search', {
     query: { path: under, text, in: 'both' },
   })
   const scopes = [

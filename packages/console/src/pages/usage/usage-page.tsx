@@ -33,7 +33,7 @@ export function UsagePage() {
   const path = query.get('path') || startPath.value
   const measure = measures.find(({ value }) => value === query.get('sort')) ?? measures[0]!
   const sort = measure.value
-  const resource = useResource<TreeUsage>('v1/usage', {
+  const resource = useResource('GET /v1/usage', {
     query: { path, sort, depth: depthMax, limit: 300 },
     timeoutMs,
   })

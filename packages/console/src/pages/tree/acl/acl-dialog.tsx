@@ -39,7 +39,7 @@ export function AclDialog({ opened, current, reload, onClose }: AclDialogProps) 
     if (!canSave) return
     write.run(async () => {
       const body: SetAclBody = { acl, aversion, czxid }
-      await request('v1/acl', { method: 'PUT', query: { path: base.path }, body })
+      await request('PUT /v1/acl', { query: { path: base.path }, body })
       toast('Saved the ACL')
       onClose()
     })

@@ -1,12 +1,6 @@
 /** Confirms that an earlier value is written again. The write fails unless the node is still in the state that the dialog shows. */
 import type { HistoryEntry } from '@quorate/admin/v1/contract/changes'
-import type {
-  CreateNodeBody,
-  NodeAcl,
-  SetValueBody,
-  TreeNode,
-  WrittenNode,
-} from '@quorate/admin/v1/contract/nodes'
+import type { CreateNodeBody, SetValueBody, TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useRef, useState } from 'preact/hooks'
 import { request } from '../../../api/request.ts'
 import { type Resource, useResource } from '../../../api/use-resource.ts'
@@ -43,7 +37,7 @@ function Overwrite(props: RestoreDialogProps & { readonly opened: TreeNode }) {
   const write = useWrite(node.reload)
   const change = async (): Promise<void> => {
     const body: SetValueBody = { value: version.value, version: stat.version, czxid: stat.czxid }
-    const written = await request<WrittenNode>('v1/node', { method: 'PUT', query: { path }, body })
+    const written = await request('PUT /v1/node', { query: { path }, body })
     toast(`Restored as version ${written.stat.version}`)
     onRestored()
   }
@@ -107,7 +101,7 @@ function Overwrite(props: RestoreDialogProps & { readonly opened: TreeNode }) {
 
 /** The history does not show ACLs, so the user must choose one. There is no default, which could be wider than the former ACL. */
 function Recreate({ path, version, entries, node, onRestored, onClose }: RestoreDialogProps) {
-  const parent = useResource<NodeAcl>('v1/acl', { query: { path: parentOf(path) } })
+  const parent = useResource('GET /v1/acl', { query: { path: parentOf(path) } })
   const acls = aclChoices(parent.data?.acl)
   const [access, setAccess] = useState('')
   const write = useWrite(node.reload)
@@ -116,7 +110,7 @@ function Recreate({ path, version, entries, node, onRestored, onClose }: Restore
   const change = async (): Promise<void> => {
     const body: CreateNodeBody = { value: version.value, acl: acls.get(access)! }
     if (!isVersionRefused) body.version = restoredVersion(entries, version)
-    await request<WrittenNode>('v1/node', { method: 'POST', query: { path }, body })
+    await request('POST /v1/node', { query: { path }, body })
     toast('Created the node again')
     onRestored()
   }

@@ -37,7 +37,7 @@ export interface History {
 }
 
 export function useHistory(path: string, node: Resource<TreeNode>): History {
-  const resource = useResource<NodeHistory>('v1/history', { query: { path }, timeoutMs })
+  const resource = useResource('GET /v1/history', { query: { path }, timeoutMs })
   const outcome = resource.error ?? resource.data
   const [stored, setBrowsing] = useState<Browsing>()
   const olderRequest = useWrite(() => undefined)
@@ -67,7 +67,7 @@ export function useHistory(path: string, node: Resource<TreeNode>): History {
     setBrowsing(current)
     olderRequest.run(async () => {
       const query = { path, before: pages.at(-1)!.next! }
-      const page = await request<NodeHistory>('v1/history', { query, timeoutMs })
+      const page = await request('GET /v1/history', { query, timeoutMs })
       setBrowsing((now) => (now?.pages === pages ? { ...now, pages: [...pages, page] } : now))
     })
   }

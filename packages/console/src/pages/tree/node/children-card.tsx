@@ -1,5 +1,5 @@
 /** The children of the selected node, a page at a time. For a registry of services, these are the instances and their sessions. */
-import type { Child, ChildrenPage, TreeNode } from '@quorate/admin/v1/contract/nodes'
+import type { Child, TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useResource } from '../../../api/use-resource.ts'
 import { Card } from '../../../components/card.tsx'
@@ -32,7 +32,7 @@ const statColumns: readonly Column<Child>[] = [
 export function ChildrenCard({ node: { path, stat } }: { readonly node: TreeNode }) {
   const [cursors, setCursors] = useState<readonly string[]>([])
   const query = { path, after: cursors.at(-1), limit: pageLength }
-  const resource = useResource<ChildrenPage>('v1/children', { query, refreshMs })
+  const resource = useResource('GET /v1/children', { query, refreshMs })
   const shownZxid = useRef(stat.pzxid)
   useEffect(() => {
     // A reload would cancel the request of a list that is still loading.

@@ -1,4 +1,4 @@
-import type { AclEntry, CreateNodeBody, WrittenNode } from '@quorate/admin/v1/contract/nodes'
+import type { AclEntry, CreateNodeBody } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { authorization } from '../../../api/credentials.ts'
 import { request } from '../../../api/request.ts'
@@ -44,8 +44,7 @@ export function CreateDialog({ parent, parentAcl, onCreated, onClose }: CreateDi
         sequential,
         container: kind === 'Container',
       }
-      const created = await request<WrittenNode>('v1/node', {
-        method: 'POST',
+      const created = await request('POST /v1/node', {
         query: { path },
         body,
       })

@@ -1,5 +1,5 @@
 /** Confirms a deletion. The server refuses it if the node has changed, or has more descendants than the dialog says. */
-import type { DeletedNodes, TreeNode } from '@quorate/admin/v1/contract/nodes'
+import type { TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { request } from '../../../api/request.ts'
 import { Button } from '../../../components/button.tsx'
@@ -34,7 +34,7 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
     write.run(async () => {
       const { version, czxid } = stat
       const query = { path, version, czxid, recursive, descendantsMax: descendantCount }
-      const { deletedCount } = await request<DeletedNodes>('v1/node', { method: 'DELETE', query })
+      const { deletedCount } = await request('DELETE /v1/node', { query })
       toast(`Deleted ${formatPlural(deletedCount, 'node')}`)
       onClose()
       onDeleted()

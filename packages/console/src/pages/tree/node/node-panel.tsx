@@ -1,5 +1,5 @@
 /** The selected node: its path, value, Stat and ACL, or its history. */
-import type { NodeAcl, NodeStat, TreeNode } from '@quorate/admin/v1/contract/nodes'
+import type { NodeStat, TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { isReadOnly } from '../../../api/identity.ts'
 import { request } from '../../../api/request.ts'
@@ -78,7 +78,7 @@ export function NodePanel(props: NodePanelProps) {
 function Details({ path, resource }: NodePanelProps) {
   const { data: node, error, isLoading } = resource
   // A user with the admin permission can see and repair the ACL of a node that is not readable.
-  const aclOnly = useResource<NodeAcl>(error?.status === 403 ? 'v1/acl' : undefined, {
+  const aclOnly = useResource(error?.status === 403 ? 'GET /v1/acl' : undefined, {
     query: { path },
   })
   const reload = (): void => {
@@ -116,7 +116,7 @@ function NodeActions({ path, resource: { data: node, error, reload }, onChanged 
   const [nodeToDelete, setNodeToDelete] = useState<TreeNode>()
   // The watch does not report changes deeper in the subtree, so the descendants are counted again.
   const confirmDelete = async (shown: TreeNode): Promise<void> => {
-    const fresh = await request<TreeNode>('v1/node', { query: { path } }).catch(() => shown)
+    const fresh = await request('GET /v1/node', { query: { path } }).catch(() => shown)
     setNodeToDelete({ ...shown, descendantCount: fresh.descendantCount })
   }
   const onDeleted = (): void => {

@@ -7,7 +7,7 @@ const mergeMs = 250
 
 /** Reads a node, and reads it again when the watch stream reports another state. */
 export function useNode(path: string): Resource<TreeNode> {
-  const resource = useResource<TreeNode>('v1/node', { query: { path } })
+  const resource = useResource('GET /v1/node', { query: { path } })
   const { data, error, isLoading, reload } = resource
   const live = liveNodes.value?.get(path)
   const reported = live && fingerprint(live)

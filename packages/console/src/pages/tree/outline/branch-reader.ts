@@ -67,7 +67,7 @@ export function firstFrom(path: string, text: string): Promise<Listing> {
 async function list(query: ChildrenQuery & { readonly limit: number }): Promise<Listing> {
   const { path, after = '', limit } = query
   const names = namesTowardsGrants(path)
-  if (names.length === 0) return await request<ChildrenPage>('v1/children', { query })
+  if (names.length === 0) return await request('GET /v1/children', { query })
   const offset = query.offset ?? names.filter((name) => name <= after).length
   const children = names
     .slice(offset, offset + limit)

@@ -51,8 +51,7 @@ export function useLiveNodes(paths: readonly string[], listener: Listener): void
 }
 
 async function follow(paths: string[], listener: Listener, aborted: AbortSignal): Promise<void> {
-  const options = { method: 'POST', body: { paths }, signal: aborted } as const
-  const { body } = await requestStream('v1/watch', options)
+  const { body } = await requestStream('POST /v1/watch', { body: { paths }, signal: aborted })
   const reader = body!.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {

@@ -1,7 +1,7 @@
 /** The state of the tree view: the open nodes, the cursor, and the pages of children that the visible rows need. */
 import { signal } from '@preact/signals'
+import { ApiError } from '@quorate/admin/v1/client/api-error'
 import type { NodeState } from '@quorate/admin/v1/contract/nodes'
-import { ApiError } from '../../../api/request.ts'
 import { ancestorsOf, childPath, isBelow, nameOf, parentOf } from '../paths.ts'
 import { firstFrom, forgetChildren, locate, newBranch, readPage } from './branch-reader.ts'
 import { type Branch, pageSize, type Row, Rows } from './rows.ts'

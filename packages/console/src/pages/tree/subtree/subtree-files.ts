@@ -1,6 +1,7 @@
 /** Transfers the files of `quorate export`. */
+import { ApiError } from '@quorate/admin/v1/client/api-error'
 import type { Import, ImportQuery } from '@quorate/admin/v1/contract/subtree'
-import { ApiError, request, requestStream } from '../../../api/request.ts'
+import { request, requestStream } from '../../../api/request.ts'
 
 export interface ExportedFile {
   readonly file: Blob
@@ -15,7 +16,7 @@ const timeoutMs = 3_600_000
 const headBytes = 65_536
 
 export async function exportFile(path: string, acls: boolean): Promise<ExportedFile> {
-  const response = await requestStream('v1/export', { query: { path, acls } })
+  const response = await requestStream('GET /v1/export', { query: { path, acls } })
   const file = await response.blob().catch(() => {
     throw new ApiError(0, 'SERVER_UNREACHABLE', 'The download was interrupted.')
   })
@@ -27,7 +28,7 @@ export async function exportFile(path: string, acls: boolean): Promise<ExportedF
 export async function importFile(file: Blob, query: ImportQuery): Promise<Import> {
   if (file.size > bytesMax)
     throw new ApiError(413, 'TOO_LARGE', 'The file has more than 32 MiB. Use "quorate import".')
-  return await request<Import>('v1/import', { method: 'POST', query, body: file, timeoutMs })
+  return await request('POST /v1/import', { query, body: file, timeoutMs })
 }
 
 /** The path from which the file was exported, if its start shows that. */

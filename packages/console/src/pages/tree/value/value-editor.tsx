@@ -1,5 +1,5 @@
 /** Edits the draft of a value. A save carries the version that the draft is based on. */
-import type { SetValueBody, TreeNode, WrittenNode } from '@quorate/admin/v1/contract/nodes'
+import type { SetValueBody, TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useMemo, useRef } from 'preact/hooks'
 import { request } from '../../../api/request.ts'
 import { Button } from '../../../components/button.tsx'
@@ -32,8 +32,7 @@ export function ValueEditor({ path, node, draft, reload, onClose }: ValueEditorP
     if (!canSave) return
     write.run(async () => {
       const body: SetValueBody = { value: valueOf(bytes), version, czxid }
-      const { stat } = await request<WrittenNode>('v1/node', {
-        method: 'PUT',
+      const { stat } = await request('PUT /v1/node', {
         query: { path },
         body,
       })
