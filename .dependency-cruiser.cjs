@@ -107,7 +107,8 @@ module.exports = {
     {
       name: 'no-io-in-io-free-packages',
       severity: 'error',
-      from: { path: `^packages/(${ioFree})/src`, pathNot: '/src/node/' },
+      // zlib's CRC-32 is a pure function.
+      from: { path: `^packages/(${ioFree})/src`, pathNot: ['/src/node/', '/platform/crc32\\.ts$'] },
       to: { dependencyTypes: ['core'] },
     },
     {

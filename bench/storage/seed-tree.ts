@@ -3,7 +3,7 @@ import { randomFillSync } from 'node:crypto'
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { childrenPerParent, leafPath, parentPath } from '../load/zkbench.ts'
 
 const sliceBytes = 4 * 2 ** 20
@@ -14,10 +14,10 @@ const allPermissions = 31
 /** Writes the snapshot into `directory`. Each value starts with its leaf's number, which `zkbench load` checks; the rest is random. */
 export function writeSeed(directory: string, nodeCount: number, valueBytes: number): void {
   const file = openSync(join(directory, snapshotName), 'wx')
-  const writer = new JuteWriter(2 * sliceBytes, nativePlatform)
+  const writer = new JuteWriter(2 * sliceBytes)
   let checksum = 1
   const flush = (): void => {
-    checksum = nativePlatform.adler32(checksum, writer.bytes, 0, writer.position)
+    checksum = adler32(checksum, writer.bytes, 0, writer.position)
     writeFileSync(file, writer.bytes.subarray(0, writer.position))
     writer.clear()
   }

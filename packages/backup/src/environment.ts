@@ -1,7 +1,6 @@
 /** What the code of backups needs from the process that runs it. */
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import type { Decompressor } from '@quorate/log/snapshot/compression'
-import type { Platform } from '@quorate/protocol/platform/platform'
 
 export interface BackupClock {
   readonly wallMs: number
@@ -13,7 +12,6 @@ export interface BackupClock {
 }
 
 export interface BackupEnvironment extends BackupClock {
-  readonly platform: Platform
   readonly decompressor?: Decompressor | undefined
   /** Twice as many random hexadecimal digits. */
   randomHex(byteCount: number): string

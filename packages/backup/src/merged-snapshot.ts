@@ -11,7 +11,7 @@ export type MergedImage = Awaited<ReturnType<typeof openConsistentImage>>
 interface Place {
   readonly disk: Disk
   readonly dataDir: string
-  readonly environment: Pick<BackupEnvironment, 'platform' | 'randomHex' | 'yieldToInput'>
+  readonly environment: Pick<BackupEnvironment, 'randomHex' | 'yieldToInput'>
   readonly throwIfStopped: () => void
 }
 
@@ -44,7 +44,6 @@ export function isGroupFailure(error: unknown): boolean {
 async function write(image: MergedImage, place: Place): Promise<string> {
   const { environment } = place
   const writer = new SnapshotWriter(place.disk, versionDirectory(place.dataDir), image, {
-    platform: environment.platform,
     cut: image.cutSection,
     fileName: `snapshot.backup-${environment.randomHex(16)}.tmp`,
   })

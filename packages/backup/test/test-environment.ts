@@ -1,5 +1,4 @@
 import type { BackupEnvironment } from '../src/environment.ts'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 
 /** Follows the real clock and timers, which a test may mock. */
 export const environment: BackupEnvironment = {
@@ -14,7 +13,6 @@ export const environment: BackupEnvironment = {
     return { cancel: () => clearTimeout(timer) }
   },
   yieldToInput: () => new Promise(setImmediate),
-  platform: purePlatform,
   randomHex: (byteCount) => '1b'.repeat(byteCount),
   locationOf: (directory) => Promise.resolve(directory),
   describeError: String,

@@ -1,5 +1,4 @@
 /** The interfaces through which the client reaches its environment. The Node.js implementations are in `node/`. */
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { ServerAddress } from './connection/server-address.ts'
 import type { Tracer } from './tracer.ts'
 
@@ -72,8 +71,6 @@ export interface World {
   readonly transport: Transport
   readonly clock: Clock
   readonly random: Random
-  /** The platform's functions for text and bytes, such as UTF-8 conversion. */
-  readonly platform: Platform
   /**
    * Starts to look up the SRV records of a DNS name. `servers` gives their distinct targets, without a final dot, or rejects if the lookup
    * fails. Without this function, `dns-srv://` connect strings are rejected.

@@ -121,7 +121,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
       : newSession(origin, options, this.#renewalPolicy(options), world)
     this.#caller = new Caller(shared, chroot, options.deadlineMs, options.defaultAcl ?? openAcl)
     Object.defineProperty(this, callerKey, { value: this.#caller })
-    this.#codecs = new PathCodecs(options.codec ?? 'utf8', world.platform)
+    this.#codecs = new PathCodecs(options.codec ?? 'utf8')
     this.#creates = new CreateCalls(this.#caller, this.#codecs)
     this.#watchCalls = new WatchCalls(this.#caller, (change) =>
       this.#changes.emit('change', change),

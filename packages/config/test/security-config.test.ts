@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { digestId } from '@quorate/protocol/client/digest-auth'
+import { digestIdBy } from '@quorate/protocol/client/digest-auth'
 import { ConfigError } from '../src/problems/config-problem.ts'
 import { replicaOptionsOf } from '../../server/src/lifecycle/server-options.ts'
 import { resolveLines, warningsOf } from './config-fixture.ts'
@@ -11,10 +11,10 @@ const enforce = (more: string) =>
   warningsOf(resolveLines(`enforce.auth.enabled=true\nenforce.auth.schemes=${more}`))
 
 const idWith = (name: string) =>
-  digestId(
-    'super:test',
+  digestIdBy(
     replicaOptionsOf(resolveLines(`DigestAuthenticationProvider.digestAlg=${name}`).config)
-      .platform,
+      .digestHash,
+    'super:test',
   )
 
 describe('a setting that demands or grants access', () => {

@@ -7,7 +7,6 @@ import { recover } from '../src/recovery/recovery.ts'
 import { SnapshotWriter, writeSnapshot } from '../src/snapshot/snapshot-writer.ts'
 import { TxnLog } from '../src/txn-log/txn-log-writer.ts'
 import { InvariantError } from '@quorate/protocol/platform/invariant'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { Tree } from '@quorate/tree/tree'
 import { createTxn, directory } from './log-builder.ts'
 
@@ -18,7 +17,7 @@ function violate(): never {
 }
 
 function emptyTree(): Tree {
-  return new Tree({ platform: purePlatform, extendedTypesEnabled: false })
+  return new Tree({ extendedTypesEnabled: false })
 }
 
 function systemTree(): Tree {

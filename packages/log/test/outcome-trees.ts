@@ -1,7 +1,6 @@
 /** Trees that hold the outcomes of a session's writes. */
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { Tree } from '@quorate/tree/tree'
@@ -10,7 +9,7 @@ import { entriesOf } from '../../tree/test/outcomes/outcome-entries.ts'
 export const session = 0x1234_5678_9abc_def0n as SessionId
 
 export function newTree(): Tree {
-  return new Tree({ platform: purePlatform, extendedTypesEnabled: true })
+  return new Tree({ extendedTypesEnabled: true })
 }
 
 /** A tree in which {@link session} has made `count` changes. */

@@ -1,13 +1,11 @@
 /** The environment of server 1, on a clock that only the test advances. */
 import type { Appointment, Clock } from '@quorate/consensus/engine/peer-link'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import type { ReplicaReport } from '@quorate/replica/driver-port'
 import type { Environment } from '../src/ports/environment.ts'
 
 export class VirtualEnvironment implements Environment, Clock {
   readonly serverId = 1
   readonly clock: Clock = this
-  readonly platform: Platform = purePlatform
   readonly reports: ReplicaReport[] = []
   nowMs = 0
   /** In the order in which they are due. */

@@ -11,7 +11,6 @@ import { takeoverFenceCxid } from '@quorate/consensus/parts/log/takeover-fence'
 import { Perms } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { isAllowed } from '@quorate/tree/acl/acl-check'
@@ -147,7 +146,7 @@ export class ClientService
     this.#stats.watches = tree.watches
     this.nowMs = parts.now.monotonicMs
     this.wallMs = parts.now.wallMs
-    this.auditor = options.audit && new Auditor(options.audit, tree, options.platform)
+    this.auditor = options.audit && new Auditor(options.audit, tree)
     this.order = new ReplyOrder(
       (request) => this.#writeAnswered(request),
       (connection) => this.hold.closeAsked(connection),
@@ -189,10 +188,6 @@ export class ClientService
       estimates: reads.estimates,
       cold,
     })
-  }
-
-  get platform(): Platform {
-    return this.#options.platform
   }
 
   get lastZxid(): Zxid {
@@ -370,11 +365,11 @@ export class ClientService
   }
 
   sessionsView(): SessionsView {
-    return this.#stats.sessionsView(this.tree, this.authority, this.platform)
+    return this.#stats.sessionsView(this.tree, this.authority)
   }
 
   watchesView(): WatchesView {
-    return this.#stats.watchesView(this.tree.watches, this.#options.platform)
+    return this.#stats.watchesView(this.tree.watches)
   }
 
   // Calls from the connections, the router and the authority.
@@ -561,7 +556,7 @@ export class ClientService
 
   #newColdReads(): ColdReads | undefined {
     const { tree } = this
-    return tree.storage && new ColdReads(tree, tree.storage, this.platform, this.#ports)
+    return tree.storage && new ColdReads(tree, tree.storage, this.#ports)
   }
 
   #writeAnswered(request: OrderedRequest): void {

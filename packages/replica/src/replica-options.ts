@@ -1,6 +1,6 @@
 /** The settings of a replica. The driver derives them from its configuration. */
 import { juteMaxBufferDefault } from '@quorate/protocol/jute/jute-reader'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { type DigestHash, digestHashDefault } from '@quorate/protocol/client/digest-auth'
 import type { SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
 import type { PreparerOptions } from '@quorate/tree/prepare/request-context'
 import type { ForgetHandler } from './access/forgotten-paths.ts'
@@ -114,7 +114,8 @@ export interface ReplicaOptions extends PreparerOptions {
   readonly observer?: ServiceObserver | undefined
   /** Makes the replica one group of a partitioned ensemble. Default: it holds the whole tree. */
   readonly group?: GroupMode | undefined
-  readonly platform: Platform
+  /** The hash of the digest scheme. */
+  readonly digestHash: DigestHash
   /** A number in [0, 1): the only randomness a replica uses. */
   readonly random: () => number
 }
@@ -149,5 +150,5 @@ export const replicaDefaults: Omit<ReplicaOptions, 'random'> = {
   queuedReplyBytesMax: 4 * 1_048_576,
   queuedBytesMax: 64 * 1_048_576,
   queuedBytesTotalMax: 1_024 * 1_048_576,
-  platform: purePlatform,
+  digestHash: digestHashDefault,
 }

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Proposal } from '@quorate/consensus/engine/terms'
 import { OpCode } from '@quorate/protocol/client/op-code'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { Tree } from '@quorate/tree/tree'
 import { ReplyOrder } from '../src/connection/reply-order.ts'
@@ -23,7 +22,7 @@ const session = new Session(1n as SessionId, 4_000)
 const write = { type: OpCode.createSession, session, xid: 0, timeMs: 0, identities: [] }
 
 test('a leader applies only the delivery of its oldest proposal', () => {
-  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: false })
+  const tree = new Tree({ extendedTypesEnabled: false })
   tree.createSystemNodes()
   const proposals: Proposal[] = []
   const pipeline = new WritePipeline({

@@ -12,7 +12,6 @@ import type { ClientLink } from '@quorate/replica/driver-port'
 import { replicaDefaults } from '@quorate/replica/replica-options'
 import { atTurnEnd } from '../src/event-loop/turn-end.ts'
 import type { SocketLink } from '../src/network/client-port/socket-link.ts'
-import { nativePlatform } from '../src/platform/native-platform.ts'
 import { ReplicaDriver } from '../src/replica-driver.ts'
 import { frame } from '../../../harness/frames.ts'
 import { newSession, requestBytes } from '../../../harness/raw-client.ts'
@@ -47,7 +46,7 @@ function setUp(diskOptions: MemoryDiskOptions) {
         disk,
         dataDirectory: '/d',
         logDirectory: '/d',
-        treeOptions: { platform: nativePlatform, extendedTypesEnabled: true },
+        treeOptions: { extendedTypesEnabled: true },
         logOptions: { preallocateBytes: 0 },
       },
     }),

@@ -13,7 +13,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32, spanEquals } from '@quorate/protocol/jute/bytes'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { txnDigestLength } from '@quorate/protocol/txn/txn-records'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { openAclId } from './acl/acl-table.ts'
@@ -54,7 +54,6 @@ export interface TxnRecorder {
 }
 
 export interface TreeOptions {
-  readonly platform: Platform
   /** Whether 0xff… owners mark TTL nodes. Otherwise they are sessions, as in Apache ZooKeeper. */
   readonly extendedTypesEnabled: boolean
   /** Keeps the tree in a store instead of in memory. The tree starts with what the store holds. */
@@ -97,29 +96,27 @@ export class Tree {
   #preparer: Preparer | undefined
 
   constructor(options: TreeOptions) {
-    const { platform } = options
     this.#options = options
     this.storage = options.storage && new TreeStorage(options.storage, options, this.outcomes)
-    this.#state = this.storage?.state ?? new TreeState(platform, options.extendedTypesEnabled)
+    this.#state = this.storage?.state ?? new TreeState(options.extendedTypesEnabled)
     this.znodes = new NodeReader(this.#state)
-    this.reclaimer = new Reclaimer(() => this.#reclaim(), platform)
-    this.#quotas = new QuotaManager(this.#state, platform, ({ path, limits, use }) =>
+    this.reclaimer = new Reclaimer(() => this.#reclaim())
+    this.#quotas = new QuotaManager(this.#state, ({ path, limits, use }) =>
       options.softQuotaExceeded?.({
-        path: platform.utf8Decode(path, 0, path.length),
+        path: utf8Decode(path, 0, path.length),
         limits: `count=${limits.count},bytes=${limits.bytes}`,
         use: `count=${use?.count},bytes=${use?.bytes}`,
       }),
     )
-    this.result = new TxnResult(this.#state, platform)
+    this.result = new TxnResult(this.#state)
     this.#applier = new TxnApplier({
       state: this.#state,
       watches: this.watches,
       quotas: this.#quotas,
-      platform,
       observer: this.result,
       recorder: options.recorder?.changes,
     })
-    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform, lengthMax: 0x7fff_ffff })
+    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { lengthMax: 0x7fff_ffff })
     if (this.storage === undefined) return
     this.#quotas.restore()
     this.#loadControl()
@@ -160,12 +157,12 @@ export class Tree {
 
   /** Starts a walk of the subtree at `top`, which is not the root. The caller closes it. See {@link SubtreeScan}. */
   scanSubtree(top: string, changed?: (path: string) => void): SubtreeScan {
-    return new SubtreeScan(this.#state, this.#options.platform, top, changed)
+    return new SubtreeScan(this.#state, top, changed)
   }
 
   /** For Quorate's point-in-time restore of a partitioned ensemble. It is unsupported, and may change in any release. */
   merger(): TreeMerger {
-    return new TreeMerger(this.#state, this.#quotas, this.#options.platform)
+    return new TreeMerger(this.#state, this.#quotas)
   }
 
   get digest(): DigestHalves {
@@ -294,7 +291,7 @@ export class Tree {
   /** Opens a snapshot of the tree's current state. Only one may be open at a time. */
   openImage(): SnapshotImage {
     if (this.storage !== undefined) return new StoredImage(this.storage.openView())
-    return new SnapshotWalk(this.#state, this.outcomes, this.#options.platform)
+    return new SnapshotWalk(this.#state, this.outcomes)
   }
 
   ownerKind(node: number): OwnerKind {
@@ -366,7 +363,7 @@ export class Tree {
 
   #createSystemNode(parent: number, path: string, acl: readonly Acl[]): number {
     const state = this.#state
-    const bytes = this.#options.platform.utf8Encode(path)
+    const bytes = utf8Encode(path)
     const aclId = acl === openAcl ? openAclId : state.acls.intern(acl)
     const node = state.createNode(parent, bytes, 0, bytes.length, {
       zxid: 0,

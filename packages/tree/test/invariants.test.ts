@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { PendingChanges } from '../src/prepare/pending-changes.ts'
 import { ByteSlab } from '../src/store/byte-slab.ts'
@@ -53,7 +52,7 @@ test('a snapshot that has missed a node is not completed', () => {
 })
 
 test('a pending node cannot be edited by an earlier proposal', () => {
-  const changes = new PendingChanges(new TreeState(purePlatform, true))
+  const changes = new PendingChanges(new TreeState(true))
   const node = changes.editNew(path, 0, path.length, { zxid: 2, aclId: -1 })
   assert.throws(() => changes.edit(node, 1), violates(/zxid order/))
 })

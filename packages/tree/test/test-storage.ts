@@ -3,7 +3,6 @@
  * so the same assertions cover both storage modes. `stored/tree-suite.test.ts` runs them that way.
  */
 import assert from 'node:assert/strict'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { MemoryStoreDirectory } from '../src/stored/ports/memory-store-directory.ts'
 import { Tree, type TreeOptions } from '../src/tree.ts'
 
@@ -62,7 +61,6 @@ export function endTurn(tree: Tree): void {
 
 /** A tree with these options fails the test if its digest differs from that of a transaction. */
 export const checkedTreeOptions: TreeOptions = {
-  platform: purePlatform,
   extendedTypesEnabled: true,
   digestMismatched: (mismatch) => assert.fail(`digest mismatch ${JSON.stringify(mismatch)}`),
 }

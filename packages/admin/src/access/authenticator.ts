@@ -1,7 +1,6 @@
 /** Turns a request into credentials, after the checks that apply to all of them. */
 import type { IncomingMessage } from 'node:http'
-import { digestId } from '@quorate/protocol/client/digest-auth'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { type DigestHash, digestIdBy } from '@quorate/protocol/client/digest-auth'
 import { replicaOptionsOf } from '@quorate/server/lifecycle/server-options'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
@@ -20,14 +19,14 @@ import { HttpLogins } from './http-logins.ts'
 export class Authenticator {
   readonly context: AdminContext
   readonly logins: HttpLogins
-  readonly #platform: Platform
+  readonly #digestHash: DigestHash
   readonly #hostPatterns: readonly string[]
   readonly #credentialsByRequest = new WeakMap<IncomingMessage, Credentials>()
 
   constructor(context: AdminContext) {
     this.context = context
     this.logins = new HttpLogins(context)
-    this.#platform = replicaOptionsOf(context.config).platform
+    this.#digestHash = replicaOptionsOf(context.config).digestHash
     this.#hostPatterns = hostPatternsOf(context.config, context.admin)
   }
 
@@ -43,7 +42,7 @@ export class Authenticator {
     }
     const { address, digest } = presented
     if (digest !== undefined)
-      await this.logins.admit(request, address, digestId(digest, this.#platform))
+      await this.logins.admit(request, address, digestIdBy(this.#digestHash, digest))
   }
 
   /** @throws HttpError */
@@ -86,7 +85,7 @@ export class Authenticator {
       x509SuperUser: this.context.config.x509SuperUser,
     }
     const presented = this.#presented(request)
-    return this.#checkLogin(credentialsOf(presented, superusers, this.#platform))
+    return this.#checkLogin(credentialsOf(presented, superusers, this.#digestHash))
   }
 
   #checkLogin(credentials: Credentials): Credentials {

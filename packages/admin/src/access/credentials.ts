@@ -1,6 +1,5 @@
 /** Derives the identities that a client with the same credentials and address would have on the client port. */
-import { digestId } from '@quorate/protocol/client/digest-auth'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { type DigestHash, digestIdBy } from '@quorate/protocol/client/digest-auth'
 import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { type Identity, ipIdentity, superIdentity } from '@quorate/tree/acl/identity'
@@ -23,7 +22,7 @@ export interface Credentials extends PresentedCredentials {
 export function credentialsOf(
   presented: PresentedCredentials,
   { superDigest, x509SuperUser }: Pick<ServerConfig, 'superDigest' | 'x509SuperUser'>,
-  platform: Platform,
+  digestHash: DigestHash,
 ): Credentials {
   const { address, digest, certificateName } = presented
   const identities = [ipIdentity(address)]
@@ -33,7 +32,7 @@ export function credentialsOf(
     identities.push({ scheme: 'x509', id: certificateName })
   }
   if (digest !== undefined) {
-    const id = digestId(digest, platform)
+    const id = digestIdBy(digestHash, digest)
     if (superDigest !== undefined && secretTextsEqual(id, superDigest))
       identities.push(superIdentity)
     identities.push({ scheme: 'digest', id })

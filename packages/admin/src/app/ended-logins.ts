@@ -1,6 +1,6 @@
 /** Ends the streams, downloads and uploads of an administrator whose password a reload has replaced. */
 import type { Socket } from 'node:net'
-import { digestId } from '@quorate/protocol/client/digest-auth'
+import { digestIdBy } from '@quorate/protocol/client/digest-auth'
 import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { replicaOptionsOf } from '@quorate/server/lifecycle/server-options'
@@ -9,12 +9,12 @@ import { parseAuthorization } from '../access/credentials.ts'
 import type { AdminContext } from '../admin-context.ts'
 
 export function closeEndedLogins(app: FastifyInstance, context: AdminContext): void {
-  const { platform } = replicaOptionsOf(context.config)
+  const { digestHash } = replicaOptionsOf(context.config)
   /** The administrator's requests in flight, and the password's identity at the last of them. */
   const useBySocket = new Map<Socket, { count: number; id: string }>()
   const digestIn = (header: string): string => {
     const read = (): string => parseAuthorization(header, { digest: true, x509: true }) ?? ''
-    return ifReadable(() => digestId(read(), platform)) ?? ''
+    return ifReadable(() => digestIdBy(digestHash, read())) ?? ''
   }
   app.addHook('onRequest', async ({ headers, routeOptions, raw: { socket } }, reply) => {
     const id = context.superDigest()

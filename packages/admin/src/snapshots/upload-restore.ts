@@ -16,7 +16,6 @@ import { replyOf } from '@quorate/log/disk/background'
 import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { unreadableRules } from '@quorate/replica/access/access-rules'
 import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { removeScratchStores, ScratchStore } from '@quorate/server/storage/scratch-store'
 import { SnapshotJob } from '@quorate/server/storage/snapshot-job'
 import { callInBackground } from '@quorate/server/disk/background-files'
@@ -142,11 +141,9 @@ async function stage(
 ): Promise<Restored> {
   const directory = versionDirectory(context.config.dataDir)
   const { disk } = context.requireOperations().snapshots
-  const platform = nativePlatform
   const load = BackupState.load(
     {
       disk,
-      platform,
       decompressor: nativeDecompressor,
       path: `${directory}/${uploadName}`,
     },
@@ -163,7 +160,6 @@ async function stage(
   const epoch = epochOf(highestZxid) + restoreEpochMargin
   await runSettling(state.enterEpochInSteps(epoch, kept), scratch)
   const writer = new SnapshotWriter(disk, directory, state.openImage(), {
-    platform,
     fileName: stagedName,
   })
   await replyOf((done) => void new SnapshotJob(writer, done))

@@ -27,6 +27,7 @@ import {
   txnZxid,
   writeLogHeader,
 } from '@quorate/log/txn-log/log-format'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LogCursor } from '@quorate/replica/persistence/log-page'
 import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
@@ -38,10 +39,7 @@ export interface DirectoryParts {
   readonly directory: string
   readonly serverId: number
   readonly medium: BackupMedium
-  readonly environment: Pick<
-    BackupEnvironment,
-    'wallMs' | 'yieldToInput' | 'platform' | 'decompressor'
-  >
+  readonly environment: Pick<BackupEnvironment, 'wallMs' | 'yieldToInput' | 'decompressor'>
 }
 
 /** A backup whose logs can be continued. */
@@ -145,10 +143,10 @@ export class BackupDirectory {
     structureBytes: number,
   ): Promise<number> {
     const { zxid } = source
-    const { platform, decompressor } = this.#environment
+    const { decompressor } = this.#environment
     const verify = async (disk: Disk, file: string): Promise<void> => {
-      const check = new SnapshotCheck(platform, Math.min(structureBytesMax, structureBytes))
-      const reading = readBackup({ disk, path: file, platform, decompressor, zxid }, check, check)
+      const check = new SnapshotCheck(Math.min(structureBytesMax, structureBytes))
+      const reading = readBackup({ disk, path: file, decompressor, zxid }, check, check)
       const summary = await runSettling(reading, undefined, () => this.#environment.yieldToInput())
       checkBackupConsistent(summary, zxid)
     }
@@ -205,18 +203,17 @@ export class BackupDirectory {
     group: number,
     zxids: readonly Zxid[],
   ): Promise<LogCursor | undefined> {
-    const { platform } = this.#environment
     const folder = archivedLogDirectory(path, group)
     if (zxids.length === 0)
       return { zxid: manifest.starts[group] ?? 0, checksum: manifest.checksums?.[group] }
     const file = `${folder}/${logName(zxids.reduce((a, b) => Math.max(a, b)))}`
     let reader: LogFileReader | undefined
     try {
-      reader = new LogFileReader(await this.#medium.diskWith(file), file, platform)
+      reader = new LogFileReader(await this.#medium.diskWith(file), file)
       let tail: LogCursor | undefined
       while (reader.next()) {
         const { zxid, bytes, start, end } = reader
-        tail = { zxid, checksum: platform.adler32(1, bytes, start, end) }
+        tail = { zxid, checksum: adler32(1, bytes, start, end) }
       }
       return reader.tail?.kind === 'clean' ? tail : undefined
     } catch (error) {

@@ -27,7 +27,7 @@ export function groupsOf({ manifest }: StoredBackup): readonly number[] {
 
 /** Ends where the manifest says that the log does, or before a missing or damaged file. */
 export function* archivedTxns(
-  { disk, platform }: RestoreFiles,
+  { disk }: RestoreFiles,
   { path, manifest }: StoredBackup,
   group: number,
 ): Generator<ArchivedTxn> {
@@ -37,7 +37,7 @@ export function* archivedTxns(
   let log: TxnLogReader | undefined
   let timeMs = 0
   try {
-    log = new TxnLogReader({ disk, platform, directory, after, mayOverlap: true })
+    log = new TxnLogReader({ disk, directory, after, mayOverlap: true })
     while (log.next() && log.zxid <= end) {
       const reader = new JuteReader(log.bytes, log.start, log.end)
       const { time, type } = txnHeader.decode(reader)

@@ -4,7 +4,6 @@ import { showLoad } from '@quorate/data-tools/files/tool-disk'
 import { type BackupSummary, readBackup } from '@quorate/log/backup/read-backup'
 import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { memoryBudgetOf, structureBytesOf } from '@quorate/server/memory/memory-budget'
 import { freeMemoryBytes } from '@quorate/server/memory/memory-limit'
 import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
@@ -21,7 +20,7 @@ export function verifyBackup(
   // The command may run in the container of a server whose memory is full.
   const budget = memoryBudgetOf({ juteMaxBuffer: 0 })
   const structureBytes = structureBytesOf(budget, budget.totalBytes - freeMemoryBytes())
-  const check = new SnapshotCheck(nativePlatform, structureBytes)
+  const check = new SnapshotCheck(structureBytes)
   const progress = startProgress('Verifying the snapshot')
   try {
     const summary = loadAtOnce(readBackup({ ...backupPorts, path, zxid }, check, check), (now) =>

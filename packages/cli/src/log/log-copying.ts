@@ -11,7 +11,6 @@ import { rethrow } from '@quorate/log/disk/steps'
 import { chopLog, type LogCopy, recoverLog } from '@quorate/log/tools/log-tools'
 import { replyOf } from '@quorate/log/disk/background'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import type { LogArguments } from './log-arguments.ts'
 
 /** @throws Error when the destination exists or the copy fails; no partial copy is left */
@@ -25,8 +24,8 @@ export async function copyLog(
   }
   try {
     const copy = await replyOf<LogCopy>((done) => {
-      if (action === 'chop') chopLog(toolDisk, { path, to, zxid }, done, nativePlatform)
-      else recoverLog(toolDisk, { path, to }, done, nativePlatform)
+      if (action === 'chop') chopLog(toolDisk, { path, to, zxid }, done)
+      else recoverLog(toolDisk, { path, to }, done)
     })
     toolDisk.syncNames(dirname(to), rethrow)
     return copy

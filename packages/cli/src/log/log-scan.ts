@@ -7,7 +7,6 @@ import type { LogHeader } from '@quorate/log/txn-log/log-format'
 import type { LogTail } from '@quorate/log/txn-log/torn-tail'
 import { JuteError } from '@quorate/protocol/jute/jute-error'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 
 export interface LogVisitor {
   header?(header: LogHeader): void
@@ -46,7 +45,7 @@ export function scanLog(file: string, visitor: LogVisitor): LogScan {
     return { file, transactionCount, firstZxid, lastZxid, problem }
   }
   try {
-    reader = new LogFileReader(toolDisk, file, nativePlatform)
+    reader = new LogFileReader(toolDisk, file)
     if (reader.header !== undefined) visitor.header?.(reader.header)
     while (reader.next()) {
       visitor.transaction(reader.bytes.subarray(reader.start, reader.end), reader.zxid)

@@ -7,9 +7,9 @@
 import { posix } from 'node:path'
 import { OpCode, opName } from '@quorate/protocol/client/op-code'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
+import { crc32 } from '@quorate/protocol/platform/crc32'
 import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { absent } from '@quorate/tree/store/node-store'
 import { Tree } from '@quorate/tree/tree'
 import { NodeDigester } from '@quorate/tree/store/node-digest'
@@ -95,12 +95,12 @@ function containerOffset({ znodes }: Tree, path: string): bigint {
   const node = znodes.find(bytes, 0, bytes.length)
   if (node === absent) return 0n
   const content = Buffer.concat([bytes, znodes.dataCopy(node) ?? new Uint8Array()])
-  const crc = nativePlatform.crc32(0, content, 0, content.length)
+  const crc = crc32(0, content, 0, content.length)
   const czxid = znodes.czxid(node)
   const ctime = znodes.ctime(node)
   const times = { czxid, mzxid: czxid, pzxid: czxid, ctime, mtime: ctime }
   const stat = { ...times, version: 0, cversion: 0, aversion: 0, ownerLow: 0 }
   const digest = (ownerHigh: number): number =>
-    new NodeDigester(nativePlatform).digest(crc, { ...stat, ownerHigh }) >>> 0
+    new NodeDigester().digest(crc, { ...stat, ownerHigh }) >>> 0
   return BigInt(digest(-(2 ** 31)) - digest(0))
 }

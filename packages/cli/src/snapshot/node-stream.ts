@@ -6,8 +6,8 @@ import {
   statPersistedLength,
 } from '@quorate/protocol/client/stat'
 import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 
 export interface SnapshotNode {
@@ -60,7 +60,7 @@ export class NodeStream implements TreeLoader {
     if (owner !== undefined) owner.ephemeralCount++
     this.nodeCount++
     this.#visit({
-      path: nativePlatform.utf8Decode(bytes, pathStart, pathEnd) || '/',
+      path: utf8Decode(bytes, pathStart, pathEnd) || '/',
       stat,
       data: dataStart < 0 ? null : bytes.subarray(dataStart, dataEnd),
       acl: this.#acls.get(aclId),

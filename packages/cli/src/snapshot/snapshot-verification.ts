@@ -2,7 +2,6 @@
 import { zxidInName } from '@quorate/log/snapshot/snapshot-copy'
 import type { SnapshotSections } from '@quorate/log/snapshot/snapshot-reader'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
 import type { DigestHalves } from '@quorate/tree/snapshot/snapshot-image'
 import { formatDigest } from '@quorate/tree/store/node-digest'
@@ -27,7 +26,7 @@ export interface SnapshotVerification {
 
 /** @throws LogError when a checksum does not match, or a server could not load the snapshot */
 export function verifySnapshot(file: string): SnapshotVerification {
-  const tree = new SnapshotCheck(nativePlatform)
+  const tree = new SnapshotCheck()
   const sections = readSnapshotFile(file, tree)
   const { digest } = sections
   return {

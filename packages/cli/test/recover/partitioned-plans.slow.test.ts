@@ -20,7 +20,6 @@ import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
 import { groupServerLine } from '@quorate/partition/hosting/group-membership'
 import { resolveConfig } from '@quorate/config/server-config'
 import { readConfigFile } from '@quorate/config/sources/config-text'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { checkPartitioning } from '@quorate/server/storage/partition-check'
 import { Tree } from '@quorate/tree/tree'
 import { MovingUnit, unit } from '../../../partition/test/rules/moving-unit.ts'
@@ -49,15 +48,14 @@ function writeHistory(dataDir: string, log: readonly Uint8Array[], snapshotCount
   const directory = versionDirectory(dataDir)
   rmSync(directory, { recursive: true, force: true })
   mkdirSync(directory, { recursive: true })
-  const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   tree.createSystemNodes()
   const writer = new TxnLog(toolDisk, directory, { preallocateBytes: 0, isSyncForced: false })
   for (const [i, bytes] of log.entries())
     if (i < snapshotCount) tree.apply(bytes, 0, bytes.length)
     else writer.append(i + 1, bytes)
   writer.close(rethrow)
-  const options = { platform: nativePlatform }
-  writeSnapshot(new SnapshotWriter(toolDisk, directory, tree.openImage(), options), rethrow)
+  writeSnapshot(new SnapshotWriter(toolDisk, directory, tree.openImage()), rethrow)
 }
 
 /** Three servers with every group's whole history. */

@@ -9,10 +9,9 @@ import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-wr
 import { openAcl } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { adler32 } from '@quorate/protocol/platform/checksums'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { Tree } from '@quorate/tree/tree'
 import { run } from '../../src/snapshot/snapshot-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
@@ -155,13 +154,13 @@ describe('quorate snapshot', () => {
   })
 
   it('sums up a snapshot that was written while its tree changed', async () => {
-    const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
+    const tree = new Tree({ extendedTypesEnabled: true })
     tree.createSystemNodes()
     for (const path of ['/a', '/a/x', '/b', '/b/y']) apply(tree, { type: OpCode.create, path })
     const image = tree.openImage()
     // It is written before the nodes that come first, and apart from those below it.
     apply(tree, { type: OpCode.setData, path: '/b' })
-    const writer = new SnapshotWriter(toolDisk, root, image, { platform: nativePlatform })
+    const writer = new SnapshotWriter(toolDisk, root, image)
     await new Promise<void>((resolve, reject) =>
       writeSnapshot(writer, (error) => (error === undefined ? resolve() : reject(error))),
     )
@@ -179,7 +178,7 @@ describe('quorate snapshot', () => {
   })
 
   it('verifies a snapshot of a partitioned server, and finds damage in its control table', async () => {
-    const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
+    const tree = new Tree({ extendedTypesEnabled: true })
     tree.createSystemNodes()
     const header = { clientId: 0n as SessionId, cxid: 1, zxid: 1, time: 0, type: OpCode.partition }
     const body: TxnBody = {
@@ -196,9 +195,7 @@ describe('quorate snapshot', () => {
     const bytes = encode(txn, { header, body, digest: undefined })
     tree.apply(bytes, 0, bytes.length)
     const verify = async () => {
-      const writer = new SnapshotWriter(toolDisk, root, tree.openImage(), {
-        platform: nativePlatform,
-      })
+      const writer = new SnapshotWriter(toolDisk, root, tree.openImage())
       await new Promise<void>((resolve, reject) =>
         writeSnapshot(writer, (error) => (error === undefined ? resolve() : reject(error))),
       )

@@ -7,7 +7,6 @@
  * 3. A request that makes servers close the connection is not resent forever: see {@link Call.blame}.
  * 4. The number of unanswered writes never exceeds the number of write results that the server remembers for a session.
  */
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Call } from './call.ts'
 import { RequestCopies } from './request-copies.ts'
 import type { Connection } from '../connection/connection.ts'
@@ -22,7 +21,6 @@ import {
 import type { ZooKeeperErrorCode } from '../zookeeper-error.ts'
 
 export interface CallQueueOptions {
-  readonly platform: Platform
   /** Whether the session was taken over from another client, which may have used the same xids as this one. */
   readonly isTakenOver: boolean
   readonly serverCount: () => number
@@ -48,7 +46,7 @@ export class CallQueue {
 
   constructor(options: CallQueueOptions) {
     this.#options = options
-    this.#copies = new RequestCopies(options.platform)
+    this.#copies = new RequestCopies()
     this.#isTakenOver = options.isTakenOver
   }
 

@@ -65,7 +65,6 @@ import {
 import { AddWatchMode, type WatcherType } from '@quorate/protocol/client/watch-event'
 import type { Codec, Decoded } from '@quorate/protocol/jute/codec'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Operation } from './call.ts'
 import { type LazyChildren, readLazyChildren } from '../nodes/lazy-children.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
@@ -198,9 +197,9 @@ export function getChildrenWithStat(
   return read(OpCode.getChildren2, path, request, getChildren2Response, hooks)
 }
 
-export function getLazyChildren(path: NodePath, platform: Platform): Operation<LazyChildren> {
+export function getLazyChildren(path: NodePath): Operation<LazyChildren> {
   const request = [pathWatchRequest, { path: path.server, watch: false }] as const
-  const list = { decode: (reader: JuteReader) => readLazyChildren(reader, platform) }
+  const list = { decode: (reader: JuteReader) => readLazyChildren(reader) }
   return read(OpCode.getChildren2, path, request, list)
 }
 

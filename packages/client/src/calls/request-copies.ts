@@ -3,21 +3,16 @@
  * so small copies share buffers. Requests are answered in order, so a shared buffer is soon free.
  */
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 
 /** One pending request can keep this much memory alive. */
 const sharedBytes = 4_096
 const smallBytesMax = sharedBytes / 8
 
 export class RequestCopies {
-  readonly #platform: Platform
   #shared = new Uint8Array(0)
   #usedBytes = 0
   #scratch: JuteWriter | undefined
-
-  constructor(platform: Platform) {
-    this.#platform = platform
-  }
 
   copy(bytes: Uint8Array, start: number, end: number): Uint8Array {
     const length = end - start
@@ -28,12 +23,12 @@ export class RequestCopies {
     }
     const at = this.#usedBytes
     this.#usedBytes += length
-    this.#platform.copy(bytes, start, end, this.#shared, at)
+    copyBytes(bytes, start, end, this.#shared, at)
     return this.#shared.subarray(at, at + length)
   }
 
   serialize(request: { write(writer: JuteWriter): void }): Uint8Array {
-    const writer = this.#scratch ?? new JuteWriter(smallBytesMax, this.#platform)
+    const writer = this.#scratch ?? new JuteWriter(smallBytesMax)
     // A writer that has grown is not kept, also if the request throws.
     this.#scratch = undefined
     request.write(writer)

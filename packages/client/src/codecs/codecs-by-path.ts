@@ -4,7 +4,6 @@
  * In a pattern, `*` matches one path component and a final `**` matches all descendants. The most specific pattern wins: at each component,
  * a name beats `*`, and `*` beats `**`.
  */
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { type CodecChoice, type ValueCodec, valueCodecOf, type ValueOf } from './value-codec.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
@@ -91,15 +90,13 @@ interface Step {
 
 /** The codecs of a client. A codec's exception becomes a ZooKeeperError that names the path. */
 export class PathCodecs {
-  readonly #platform: Platform
   readonly #codecByChoice = new Map<string, ValueCodec<unknown>>()
   readonly #codecBySchema = new WeakMap<object, ValueCodec<unknown>>()
   readonly #defaultCodec: ValueCodec<unknown>
   readonly #root: Step | undefined
 
   /** @throws ZooKeeperError BadArguments for an invalid codec or pattern */
-  constructor(choice: ClientCodec, platform: Platform) {
-    this.#platform = platform
+  constructor(choice: ClientCodec) {
     if (!isByPath(choice)) {
       this.#defaultCodec = this.#codecOf(choice)
       return
@@ -144,7 +141,7 @@ export class PathCodecs {
     const known =
       typeof choice === 'object' ? this.#codecBySchema.get(choice) : this.#codecByChoice.get(choice)
     if (known !== undefined) return known
-    const codec = makeCodec(choice, this.#platform)
+    const codec = makeCodec(choice)
     if (typeof choice === 'object') this.#codecBySchema.set(choice, codec)
     else this.#codecByChoice.set(choice, codec)
     return codec
@@ -155,9 +152,9 @@ function isByPath(choice: ClientCodec): choice is CodecsByPath {
   return typeof choice === 'object' && choice !== null && 'paths' in choice
 }
 
-function makeCodec(choice: CodecChoice, platform: Platform): ValueCodec<unknown> {
+function makeCodec(choice: CodecChoice): ValueCodec<unknown> {
   try {
-    return valueCodecOf(choice, platform)
+    return valueCodecOf(choice)
   } catch (cause) {
     throw new ZooKeeperError('BadArguments', { message: `${(cause as Error).message}.`, cause })
   }

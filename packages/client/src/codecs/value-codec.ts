@@ -1,6 +1,5 @@
 /** Converts values to and from the bytes of a node. */
 import { bytesEqual } from '@quorate/protocol/jute/bytes'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { kindOf } from './value-kind.ts'
 
@@ -51,11 +50,11 @@ export type ValueOf<C extends CodecChoice> = C extends 'utf8'
           : never
 
 /** Returns the codec that implements a {@link CodecChoice}. @throws TypeError if the argument is not a codec */
-export function valueCodecOf(choice: CodecChoice, platform: Platform): ValueCodec<unknown> {
-  if (choice === 'utf8') return utf8Codec(platform)
+export function valueCodecOf(choice: CodecChoice): ValueCodec<unknown> {
+  if (choice === 'utf8') return utf8Codec()
   if (choice === 'bytes') return bytesCodec
-  if (choice === 'json') return jsonCodec(platform)
-  if (hasMethod(choice, 'parse')) return schemaCodec(choice, platform)
+  if (choice === 'json') return jsonCodec()
+  if (hasMethod(choice, 'parse')) return schemaCodec(choice)
   if (hasMethod(choice, 'encode') && hasMethod(choice, 'decode')) return choice
   throw new TypeError(
     "A codec must be 'utf8', 'bytes', 'json', a schema with parse, or an object with encode and decode",
@@ -73,7 +72,7 @@ function hasMethod<N extends string>(
   )
 }
 
-function utf8Codec(platform: Platform): ValueCodec<unknown> {
+function utf8Codec(): ValueCodec<unknown> {
   return {
     encode(value) {
       if (typeof value !== 'string')
@@ -84,17 +83,17 @@ function utf8Codec(platform: Platform): ValueCodec<unknown> {
         throw new TypeError(
           'the string has a lone surrogate, which UTF-8 cannot represent. Call toWellFormed() to replace it',
         )
-      return platform.utf8Encode(value)
+      return utf8Encode(value)
     },
-    decode: (bytes) => (bytes === null ? '' : exactText(bytes, platform)),
+    decode: (bytes) => (bytes === null ? '' : exactText(bytes)),
   }
 }
 
 /** @throws TypeError if the bytes are not valid UTF-8 */
-function exactText(bytes: Uint8Array, platform: Platform): string {
-  const text = platform.utf8Decode(bytes, 0, bytes.length)
+function exactText(bytes: Uint8Array): string {
+  const text = utf8Decode(bytes, 0, bytes.length)
   // The decoder replaces malformed input with U+FFFD, so only text with that character needs the costly comparison.
-  if (text.includes('\ufffd') && !bytesEqual(platform.utf8Encode(text), bytes))
+  if (text.includes('\ufffd') && !bytesEqual(utf8Encode(text), bytes))
     throw new TypeError(
       "the data is not valid UTF-8. To read binary data, use the option codec: 'bytes'",
     )
@@ -119,23 +118,23 @@ const bytesCodec: ValueCodec<unknown> = {
   decode: (bytes) => bytes?.slice() ?? null,
 }
 
-function jsonCodec(platform: Platform): ValueCodec<unknown> {
+function jsonCodec(): ValueCodec<unknown> {
   return {
     encode(value) {
       const text: string | undefined = JSON.stringify(value)
       if (text === undefined)
         throw new TypeError(`the value is ${kindOf(value)}, which JSON cannot represent`)
-      return platform.utf8Encode(text)
+      return utf8Encode(text)
     },
     decode(bytes) {
       if (bytes === null || bytes.length === 0) return null
-      return JSON.parse(exactText(bytes, platform)) as unknown
+      return JSON.parse(exactText(bytes)) as unknown
     },
   }
 }
 
-function schemaCodec(schema: Schema<unknown>, platform: Platform): ValueCodec<unknown> {
-  const json = jsonCodec(platform)
+function schemaCodec(schema: Schema<unknown>): ValueCodec<unknown> {
+  const json = jsonCodec()
   return {
     encode(value) {
       const written = schema.encode === undefined ? schema.parse(value) : schema.encode(value)

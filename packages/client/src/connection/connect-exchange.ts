@@ -12,7 +12,6 @@ import { errorName } from '@quorate/protocol/client/error-code'
 import { writeInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The protocol extensions that this client supports. */
@@ -34,11 +33,8 @@ const ownCapabilities =
   Capability.keeperScans
 
 /** Servers without Quorate's extensions ignore the bytes that hold the capabilities. */
-export function connectFrame(
-  request: Omit<ConnectRequest, 'capabilities'>,
-  platform: Platform,
-): Uint8Array {
-  const writer = new JuteWriter(64, platform)
+export function connectFrame(request: Omit<ConnectRequest, 'capabilities'>): Uint8Array {
+  const writer = new JuteWriter(64)
   writer.reserve(4)
   const capabilities = ownCapabilities | (request.name === undefined ? 0 : Capability.named)
   connectRequest.encode(writer, { ...request, capabilities })

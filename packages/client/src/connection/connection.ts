@@ -174,11 +174,10 @@ export class Connection implements FrameSink {
           broke: (cause) => listener.broke(cause),
         })
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, {
-      platform: world.platform,
       lengthMax: options.replyBytesMax,
     })
-    this.#writer = new JuteWriter(writerCapacity, world.platform)
-    this.#copies = new RequestCopies(world.platform)
+    this.#writer = new JuteWriter(writerCapacity)
+    this.#copies = new RequestCopies()
     this.#lastSentAtMs = world.clock.nowMs()
   }
 
@@ -553,7 +552,7 @@ export class Connection implements FrameSink {
       return
     }
     this.#link.send(this.#writer.written())
-    this.#writer = new JuteWriter(writerCapacity, this.#world.platform)
+    this.#writer = new JuteWriter(writerCapacity)
   }
 }
 

@@ -1,7 +1,6 @@
 /** The client's environment on Node.js: TCP, the monotonic clock, timers and native UTF-8 conversion. */
 import { connect } from 'node:net'
 import { hostname, uptime } from 'node:os'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import { byAnyAddress } from './any-address.ts'
 import { bindContext } from './async-context.ts'
 import { bootClock } from './boot-clock.ts'
@@ -67,25 +66,11 @@ export const nodeClock: Clock = {
   },
 }
 
-/** Buffer's decoder works on any Uint8Array, which saves making a Buffer for each string. */
-const utf8Slice = Buffer.prototype.utf8Slice as (
-  this: Uint8Array,
-  start: number,
-  end: number,
-) => string
-
-export const nodePlatform: Platform = {
-  ...purePlatform,
-  utf8Decode: (bytes, start, end) => utf8Slice.call(bytes, start, end),
-  utf8Encode: (text) => Buffer.from(text, 'utf8'),
-}
-
 /** The client's environment on Node.js: TCP, DNS, the monotonic clock, timers, diagnostics channels and process warnings. */
 export const nodeWorld: World = {
   transport: tcpTransport,
   clock: nodeClock,
   random: { next: () => Math.random() },
-  platform: nodePlatform,
   lookupSrv,
   tracer: diagnosticsTracer,
   warn: (error) => process.emitWarning(error.message, 'ZooKeeperWarning'),

@@ -2,7 +2,6 @@
 import { statResponse } from '@quorate/protocol/client/client-records'
 import type { Stat } from '@quorate/protocol/client/stat'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
-import type { Platform } from '@quorate/protocol/platform/platform'
 
 /** The result of `lazyChildren`. */
 export interface LazyChildren {
@@ -12,13 +11,13 @@ export interface LazyChildren {
 }
 
 /** Reads the reply to `getChildren2`. The result keeps the reader's bytes. */
-export function readLazyChildren(reader: JuteReader, platform: Platform): LazyChildren {
+export function readLazyChildren(reader: JuteReader): LazyChildren {
   const count = reader.readInt()
   const { bytes, position: start, end } = reader
   for (let i = 0; i < count; i++) reader.skipBuffer()
   const names = {
     *[Symbol.iterator]() {
-      const list = new JuteReader(bytes, start, end, { platform })
+      const list = new JuteReader(bytes, start, end)
       for (let i = 0; i < count; i++) yield list.readString() ?? ''
     },
   }

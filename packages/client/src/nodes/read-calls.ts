@@ -85,10 +85,7 @@ export class ReadCalls {
 
   lazyChildren(path: string, options: ReadOptions): Promise<LazyChildren> {
     return this.#caller.read(options, () =>
-      operations.getLazyChildren(
-        this.#caller.chroot.resolve(path),
-        this.#caller.shared.world.platform,
-      ),
+      operations.getLazyChildren(this.#caller.chroot.resolve(path)),
     )
   }
 

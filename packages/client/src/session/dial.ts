@@ -170,7 +170,7 @@ export class Dial {
     this.#stage = 'connecting'
     this.#advancedAtMs = world.clock.nowMs()
     try {
-      this.#link.send(claim.connectFrame(start.seen.last, options.acceptsReadOnly, world.platform))
+      this.#link.send(claim.connectFrame(start.seen.last, options.acceptsReadOnly))
     } catch (error) {
       this.#fail(error)
     }

@@ -1,6 +1,5 @@
 /** The client's session identity, from its options or from a server, and the connect request that presents it. */
 import type { ConnectResponse } from '@quorate/protocol/client/connect-records'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { connectFrame } from '../connection/connect-exchange.ts'
 import type { SessionOptions } from './session-options.ts'
@@ -33,7 +32,7 @@ export class SessionClaim {
   }
 
   /** Encodes the connect request. */
-  connectFrame(lastZxidSeen: Zxid, acceptsReadOnly: boolean, platform: Platform): Uint8Array {
+  connectFrame(lastZxidSeen: Zxid, acceptsReadOnly: boolean): Uint8Array {
     const request = {
       protocolVersion: 0,
       lastZxidSeen,
@@ -43,7 +42,7 @@ export class SessionClaim {
       readOnly: acceptsReadOnly,
       ...(this.#options.name !== undefined && { name: this.#options.name }),
     }
-    return connectFrame(request, platform)
+    return connectFrame(request)
   }
 
   /** Records that a server has created or resumed the session. */

@@ -125,7 +125,6 @@ export class Session implements Successor {
       this.#linkOwner(),
     )
     this.#calls = new CallQueue({
-      platform: world.platform,
       isTakenOver: options.identity !== undefined,
       serverCount: () => this.#servers.size,
       decreased: () => this.#pending.decreased(),

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import * as fc from 'fast-check'
 import { RequestCopies } from '../../src/calls/request-copies.ts'
 
@@ -10,7 +9,7 @@ test('a copy keeps its bytes through later copies, failed requests and changes o
     way: fc.constantFrom('copy', 'serialize', 'fail'),
   })
   const property = fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
-    const copies = new RequestCopies(purePlatform)
+    const copies = new RequestCopies()
     const kept = steps.map(({ length, way }, at) => {
       const source = new Uint8Array(length).fill(at + 1)
       let copy: Uint8Array | undefined

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { type CodecsByPath, PathCodecs } from '../../src/codecs/codecs-by-path.ts'
 
 function codecs(choice: CodecsByPath): PathCodecs {
-  return new PathCodecs(choice, purePlatform)
+  return new PathCodecs(choice)
 }
 
 /** A codec that reads every value as its own name. */

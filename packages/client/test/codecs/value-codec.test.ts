@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { PathCodecs } from '../../src/codecs/codecs-by-path.ts'
 import type { CodecChoice } from '../../src/index.ts'
-import { nodePlatform } from '../../src/node/node-world.ts'
 
 const bytes = new Uint8Array([1, 2])
 
 function codecs(choice: CodecChoice): PathCodecs {
-  return new PathCodecs(choice, purePlatform)
+  return new PathCodecs(choice)
 }
 
 function text(data: Uint8Array | null): string {
@@ -108,28 +106,26 @@ it('refuses what is no codec', () => {
     })
 })
 
-for (const [name, platform] of Object.entries({ purePlatform, nodePlatform })) {
-  it(`refuses to read malformed UTF-8 as text, and names the bytes codec (${name})`, () => {
-    // A long, a truncated character, an overlong form, a surrogate, and a real U+FFFD before a stray byte.
-    for (const hex of ['00000000000000c8', 'f09f8c', 'c080', 'eda080', 'efbfbdff'])
-      for (const choice of ['utf8', 'json', { parse: String }] as const) {
-        const quoted = Buffer.from(`22${hex}22`, 'hex')
-        assert.throws(() => new PathCodecs(choice, platform).decode('/a', quoted), {
-          code: 'InvalidValue',
-          path: '/a',
-          message: /not valid UTF-8.* codec: 'bytes'$/,
-        })
-      }
-  })
+it('refuses to read malformed UTF-8 as text, and names the bytes codec', () => {
+  // A long, a truncated character, an overlong form, a surrogate, and a real U+FFFD before a stray byte.
+  for (const hex of ['00000000000000c8', 'f09f8c', 'c080', 'eda080', 'efbfbdff'])
+    for (const choice of ['utf8', 'json', { parse: String }] as const) {
+      const quoted = Buffer.from(`22${hex}22`, 'hex')
+      assert.throws(() => new PathCodecs(choice).decode('/a', quoted), {
+        code: 'InvalidValue',
+        path: '/a',
+        message: /not valid UTF-8.* codec: 'bytes'$/,
+      })
+    }
+})
 
-  it(`keeps a real U+FFFD, a byte order mark and NUL (${name})`, () => {
-    for (const value of ['\ufffd', '\ufeffa', 'a\0\ufffd🌲'.repeat(100)])
-      for (const choice of ['utf8', 'json'] as const) {
-        const codec = new PathCodecs(choice, platform)
-        assert.equal(codec.decode('/a', codec.encode('/a', value)), value)
-      }
-  })
-}
+it('keeps a real U+FFFD, a byte order mark and NUL', () => {
+  for (const value of ['\ufffd', '\ufeffa', 'a\0\ufffd🌲'.repeat(100)])
+    for (const choice of ['utf8', 'json'] as const) {
+      const codec = new PathCodecs(choice)
+      assert.equal(codec.decode('/a', codec.encode('/a', value)), value)
+    }
+})
 
 it('refuses a lone surrogate as UTF-8, and escapes it in JSON', () => {
   const half = '🌲'.slice(0, 1)

@@ -81,7 +81,6 @@ class Run {
     transport: this.server,
     clock: this.#fake.clock,
     random: { next: () => 0.5 },
-    platform: this.#fake.platform,
   }
   readonly zk: ZooKeeper
   readonly calls: Seen[] = []

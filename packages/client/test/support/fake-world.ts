@@ -15,7 +15,6 @@ import {
 } from '@quorate/protocol/client/connect-records'
 import { type Codec, encode } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { ownSessionXidMin } from '@quorate/protocol/client/xid-ranges'
 import { frame, FrameReader } from '../../../../harness/frames.ts'
@@ -143,7 +142,6 @@ export class FakeWorld implements World {
   readonly links: FakeLink[] = []
   readonly warnings: Error[] = []
   readonly warn = (error: Error): void => void this.warnings.push(error)
-  readonly platform = purePlatform
   readonly random: { next(): number } = { next: () => 0.5 }
   readonly transport = {
     dial: (server: ServerAddress, listener: LinkListener): Link => {

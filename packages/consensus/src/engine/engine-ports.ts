@@ -6,7 +6,6 @@
  */
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { HostPort } from '@quorate/protocol/peer/host-port'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
 import type { LogCode } from '../log-codes/log-codes.ts'
@@ -160,7 +159,6 @@ export interface EnginePorts {
   readonly hardState: HardStateStore
   readonly memberships: MembershipStore
   readonly host: ConsensusHost
-  readonly platform?: Platform
   /**
    * Connects to a port of another server.
    * @param addresses the addresses of that port; if empty, those in the membership are used

@@ -12,7 +12,8 @@
  *
  * Zab keeps Apache ZooKeeper's two epoch files instead, so a data directory without this file belongs to Zab or a standalone server.
  */
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { adler32 } from '@quorate/protocol/platform/adler32'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { EngineName } from './engine.ts'
 import { EngineError } from './engine-error.ts'
 
@@ -70,8 +71,8 @@ export function formatHardState(state: HardState): string {
   const text = Object.entries(fields)
     .map(([key, value]) => `${key}=${value}\n`)
     .join('')
-  const bytes = purePlatform.utf8Encode(text)
-  return `${text}checksum=${(purePlatform.adler32(1, bytes, 0, bytes.length) >>> 0).toString(16)}\n`
+  const bytes = utf8Encode(text)
+  return `${text}checksum=${(adler32(1, bytes, 0, bytes.length) >>> 0).toString(16)}\n`
 }
 
 const grammar =

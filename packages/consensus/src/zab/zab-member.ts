@@ -131,7 +131,7 @@ export class ZabMember implements Required<Engine> {
 
   #electionConnections(options: EngineOptions, dial: EnginePorts['dial']): ElectionConnections {
     const ports = this.#ports
-    const { memberships, clock, platform } = ports
+    const { memberships, clock } = ports
     const { serverId } = options
     return new ElectionConnections({
       serverId,
@@ -149,7 +149,6 @@ export class ZabMember implements Required<Engine> {
       unreachable: (id) => this.#zab.voterUnreachable(id),
       lost: (id) => this.#zab.voterDisconnected(id),
       report: (report) => this.#reports.report(report as EngineReport<LogCode>),
-      ...(platform === undefined ? {} : { platform }),
     })
   }
 }

@@ -3,7 +3,6 @@ import type { Disk } from '@quorate/log/disk/disk'
 import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
 import { type LogPlace, LogPlaces } from '@quorate/log/txn-log/log-places'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { markedZxidsIn } from '@quorate/server/storage/stopped-verdict'
 import { foldersOf } from '../history/history-files.ts'
@@ -85,7 +84,7 @@ function* intactRecords(
 ): Generator<LogPlace & { readonly followsDamage: boolean }> {
   for (let offset: number | undefined = 0; offset !== undefined;) {
     const from: LogPlace = { zxid: 0, offset }
-    const reader = unlessDamaged(() => new LogFileReader(disk, path, nativePlatform, from))
+    const reader = unlessDamaged(() => new LogFileReader(disk, path, from))
     if (reader === undefined) return
     try {
       while (unlessDamaged(() => reader.next()) === true)

@@ -17,7 +17,6 @@ import { decode } from '@quorate/protocol/jute/codec'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ServerError } from '@quorate/server/lifecycle/server-error'
-import { nativePlatform as platform } from '@quorate/server/platform/native-platform'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { readTreeRecord } from '@quorate/tree/stored/format/tree-record'
 import type { KeyValueView } from '@quorate/tree/stored/ports/key-value-store'
@@ -68,10 +67,7 @@ export function receivedBase(disk: Disk, { dataDir }: Directories): Base | undef
 
 export function emptyBase(disk: Disk): Base {
   const save = (directory: string): void =>
-    writeSnapshot(
-      new SnapshotWriter(disk, directory, emptyTree().openImage(), { platform }),
-      rethrow,
-    )
+    writeSnapshot(new SnapshotWriter(disk, directory, emptyTree().openImage()), rethrow)
   return { zxid: 0, exactZxid: 0, save }
 }
 
@@ -133,7 +129,7 @@ function logStartsEmpty(disk: Disk, { dataLogDir }: Directories): boolean {
 }
 
 function emptyTree(digestMismatched: () => void = () => {}): Tree {
-  const tree = new Tree({ platform, extendedTypesEnabled: true, digestMismatched })
+  const tree = new Tree({ extendedTypesEnabled: true, digestMismatched })
   tree.createSystemNodes()
   return tree
 }

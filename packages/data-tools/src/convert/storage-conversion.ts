@@ -17,7 +17,6 @@ import { neededLogZxidIn } from '@quorate/replica/change-journal/stopped-journal
 import type { StorageMode } from '@quorate/config/keys/storage-keys'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { readDataEngine } from '@quorate/server/storage/data-engine'
 import { checkDirectoryEngine } from '@quorate/server/storage/engine-check'
 import { checkStorage, treeStoresOf } from '@quorate/server/storage/tree-stores'
@@ -127,13 +126,13 @@ async function migrate(
       toolDisk,
     )
     if (stores === undefined) return
-    const replica = { disk: toolDisk, dataDirectory: config.dataDir, platform: nativePlatform }
+    const replica = { disk: toolDisk, dataDirectory: config.dataDir }
     const options: StoredRecoveryOptions = {
       ...replica,
       logDirectory: config.dataLogDir,
       store: stores.options,
       decompressor: nativeDecompressor,
-      treeOptions: { platform: nativePlatform, extendedTypesEnabled: config.extendedTypesEnabled },
+      treeOptions: { extendedTypesEnabled: config.extendedTypesEnabled },
       pauseLoad,
       expectedZxids: examineStopped(toolDisk, config),
       keptZxid: (zxid) => neededLogZxidIn(replica, zxid),

@@ -13,7 +13,6 @@ import {
 } from '@quorate/log/snapshot/snapshot-reader'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { RocksDirectory } from '@quorate/server/storage/rocksdb/rocks-directory'
 import { storeDirectoryOf } from '@quorate/server/storage/rocksdb/store-files'
 import { readTreeRecord } from '@quorate/tree/stored/format/tree-record'
@@ -87,7 +86,6 @@ export function* readSnapshotOrCheckpoint(
 
 export const backupPorts: Omit<BackupSource, 'path'> = {
   disk: toolDisk,
-  platform: nativePlatform,
   decompressor: nativeDecompressor,
   read: readSnapshotOrCheckpoint,
 }

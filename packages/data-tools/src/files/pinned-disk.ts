@@ -13,7 +13,6 @@ import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
 import type { LogTail } from '@quorate/log/txn-log/torn-tail'
 import { durableMarkName } from '@quorate/log/damage/durable-mark'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import type { KeyValueView } from '@quorate/tree/stored/ports/key-value-store'
 import { openMarkedCheckpoint } from './checkpoint-source.ts'
 import { ToolDisk, toolDisk } from './tool-disk.ts'
@@ -75,7 +74,7 @@ export class PinnedDisk extends ToolDisk {
 
   #pinEnd(path: string): void {
     const file = this.#fileByPath.get(path)!
-    const reader = new LogFileReader(this, path, nativePlatform)
+    const reader = new LogFileReader(this, path)
     while (reader.next());
     const tail = reader.tail!
     if ((tail.kind === 'damaged' || tail.isUnexplained === true) && !hasGrown(tail)) return
@@ -86,7 +85,7 @@ export class PinnedDisk extends ToolDisk {
 
 /** Whether a running server has completed a record where an earlier read found the end of the file's intact records. */
 export function hasGrown({ file, offset }: LogTail): boolean {
-  const reader = new LogFileReader(toolDisk, file, nativePlatform, { zxid: 0, offset })
+  const reader = new LogFileReader(toolDisk, file, { zxid: 0, offset })
   try {
     return reader.next()
   } finally {

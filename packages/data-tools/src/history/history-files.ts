@@ -15,7 +15,6 @@ import { finishReceivedState } from '@quorate/log/transfer/received-state'
 import { indexAt } from '@quorate/log/directory/inventory'
 import { readFile } from '@quorate/log/disk/read-file'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import type { KeyValueView } from '@quorate/tree/stored/ports/key-value-store'
 import { StoredImage } from '@quorate/tree/stored/stored-image'
@@ -127,7 +126,7 @@ export function saveAsSnapshot(disk: Disk, view: KeyValueView, directory: string
   const image = new StoredImage(view)
   // A fuzzy tree has no valid digest. Omit the last zxid too, because Apache ZooKeeper would read that section as the digest.
   const isExact = image.exactZxid <= image.zxid
-  const options = { platform: nativePlatform, writesDigest: isExact, writesLastZxid: isExact }
+  const options = { writesDigest: isExact, writesLastZxid: isExact }
   writeSnapshot(new SnapshotWriter(disk, directory, image, options), rethrow)
 }
 

@@ -12,7 +12,6 @@ import { readRepairNote } from '@quorate/log/damage/repair-note'
 import { readLong } from '@quorate/protocol/jute/bytes'
 import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { nativeDecompressor } from '@quorate/server/platform/native-gzip'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { type DataEngine, readDataEngine } from '@quorate/server/storage/data-engine'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { withLogAdvice } from '@quorate/server/storage/misplaced-log'
@@ -86,7 +85,7 @@ export function surveyTransactions(
 ): TransactionSurvey {
   const data = versionDirectory(places.dataDir)
   const log = versionDirectory(places.dataLogDir)
-  const ports = { disk, platform: nativePlatform, decompressor: nativeDecompressor }
+  const ports = { disk, decompressor: nativeDecompressor }
   const notices: string[] = []
   let held = ZxidRanges.upTo(0)
   let lastZxid = 0

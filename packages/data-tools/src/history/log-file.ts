@@ -6,7 +6,6 @@ import { TxnLogReader, type TxnLogReaderOptions } from '@quorate/log/txn-log/txn
 import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 
 export interface LoggedTransaction {
   readonly zxid: Zxid
@@ -22,7 +21,7 @@ export function* logAfter(
   after: Zxid,
   more: Pick<TxnLogReaderOptions, 'expectedZxids' | 'places'> = {},
 ): Generator<LoggedTransaction, readonly LogTail[]> {
-  const options = { ...more, disk, directory, after, platform: nativePlatform, mayOverlap: true }
+  const options = { ...more, disk, directory, after, mayOverlap: true }
   const reader = new TxnLogReader(options)
   try {
     while (reader.next())
@@ -39,7 +38,7 @@ export function writeLogFile(
   directory: string,
   parts: readonly Iterable<LoggedTransaction>[],
 ): void {
-  const log = new TxnLog(disk, directory, { platform: nativePlatform, preallocateBytes: 0 })
+  const log = new TxnLog(disk, directory, { preallocateBytes: 0 })
   let syncedBytes = 0
   for (const transactions of parts)
     for (const { zxid, bytes } of transactions) {

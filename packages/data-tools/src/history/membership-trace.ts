@@ -1,8 +1,8 @@
 /** Finds the membership in a history: the data of `/zookeeper/config` in a snapshot, and what later reconfigurations wrote there. */
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { txn as txnCodec, txnType } from '@quorate/protocol/txn/txn-records'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 
 const systemPrefix = Buffer.from('/zookeeper/')
@@ -38,8 +38,8 @@ export class MembershipTrace implements TreeLoader {
     const nameStart = pathStart + systemPrefix.length
     if (nameStart >= pathEnd || dataStart < 0) return
     if (systemPrefix.compare(bytes, pathStart, nameStart) !== 0) return
-    const name = nativePlatform.utf8Decode(bytes, nameStart, pathEnd)
-    this.addSystemNode(name, nativePlatform.utf8Decode(bytes, dataStart, dataEnd))
+    const name = utf8Decode(bytes, nameStart, pathEnd)
+    this.addSystemNode(name, utf8Decode(bytes, dataStart, dataEnd))
   }
 
   /** @param name the path below `/zookeeper` */
@@ -55,6 +55,6 @@ export class MembershipTrace implements TreeLoader {
     if (txnType(bytes) !== OpCode.reconfig) return
     const { body } = decode(txnCodec, bytes)
     if ('data' in body && body.data !== null)
-      this.#text = nativePlatform.utf8Decode(body.data, 0, body.data.length)
+      this.#text = utf8Decode(body.data, 0, body.data.length)
   }
 }

@@ -7,7 +7,6 @@ import { OpCode, opName } from '@quorate/protocol/client/op-code'
 import { decode } from '@quorate/protocol/jute/codec'
 import { txn as txnCodec, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { toolDisk } from '../files/tool-disk.ts'
 import type { Survivor } from './survivor.ts'
 
@@ -58,7 +57,7 @@ function* recordsAfter(directory: string, common: Zxid, last: Zxid): Iterable<Lo
   // The files of Apache ZooKeeper can repeat each other's records.
   let zxid = common
   for (const { path } of files.slice(indexAt(files, common + 1))) {
-    const reader = new LogFileReader(toolDisk, path, nativePlatform)
+    const reader = new LogFileReader(toolDisk, path)
     try {
       while (reader.next() && reader.zxid <= last) {
         if (reader.zxid <= zxid) continue

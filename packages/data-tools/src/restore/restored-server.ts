@@ -13,7 +13,6 @@ import { readDurableMark } from '@quorate/log/damage/durable-mark'
 import { listFiles, ofKind } from '@quorate/log/directory/inventory'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { hardStateFileName } from '@quorate/consensus/engine/hard-state'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import {
   conversionFileName,
   readRestoreMarker,
@@ -101,11 +100,11 @@ export class RestoredServer {
     disk.makeDirectory(versionDirectory(dataLogDir))
     for (const name of disk.list(directory))
       if (/^restore\.[0-9a-f]+(\.tmp)?$/.test(name)) disk.remove(`${directory}/${name}`)
-    const options = { platform: nativePlatform, fileName: stagedName(state.tree.lastZxid) }
+    const options = { fileName: stagedName(state.tree.lastZxid) }
     const writer = new SnapshotWriter(disk, directory, state.openImage(), options)
     writeSnapshot(writer, rethrow)
     const snapshot = snapshotCopyAt(disk, writer.path)
-    readSnapshot({ disk, platform: nativePlatform, snapshot, loader: new MembershipTrace() })
+    readSnapshot({ disk, snapshot, loader: new MembershipTrace() })
     if (member !== undefined && !disk.list(dataDir).includes('myid'))
       writeText(disk, `${dataDir}/myid`, `${member.id}\n`)
   }

@@ -13,7 +13,6 @@ import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import type { Membership } from '@quorate/consensus/quorum/membership'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { readDataEngine, readEngineMarker } from '@quorate/server/storage/data-engine'
 import { type DirectoryTree, GroupDirectories } from '@quorate/server/storage/group-directories'
 import { checkPartitioning } from '@quorate/server/storage/partition-check'
@@ -98,13 +97,9 @@ function newTemplate(): MemoryDisk {
   const servers = serversOn(disk)
   const add = (id: number, group: number, epoch: number, bodies: readonly Body[]): void => {
     const { dataDir, dataLogDir } = placesOfGroup(servers[id - 1], group)
-    const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
+    const tree = new Tree({ extendedTypesEnabled: true })
     tree.createSystemNodes()
-    const options = { platform: nativePlatform }
-    writeSnapshot(
-      new SnapshotWriter(disk, `${dataDir}/version-2`, tree.openImage(), options),
-      rethrow,
-    )
+    writeSnapshot(new SnapshotWriter(disk, `${dataDir}/version-2`, tree.openImage()), rethrow)
     disk.install(`${dataDir}/version-2/currentEpoch`, new TextEncoder().encode(String(epoch)))
     const log = new TxnLog(disk, `${dataLogDir}/version-2`, { preallocateBytes: 0 })
     for (const [at, body] of bodies.entries()) {

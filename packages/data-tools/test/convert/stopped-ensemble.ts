@@ -12,7 +12,6 @@ import { txn } from '@quorate/protocol/txn/txn-records'
 import { formatZxid, makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { formatHardState, memberHardState } from '@quorate/consensus/engine/hard-state'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { Tree } from '@quorate/tree/tree'
 import type { ConversionRequest } from '../../src/convert/conversion-plan.ts'
 import type { ConfiguredServer } from '../../src/convert/local-server.ts'
@@ -63,11 +62,9 @@ async function newTemplate(engine: ConsensusName): Promise<MemoryDisk> {
     disk.install(path, new TextEncoder().encode(text))
   for (const [at, { dataDir, dataLogDir }] of servers.entries()) {
     const directory = `${dataDir}/version-2`
-    const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
+    const tree = new Tree({ extendedTypesEnabled: true })
     tree.createSystemNodes()
-    const writer = new SnapshotWriter(disk, directory, tree.openImage(), {
-      platform: nativePlatform,
-    })
+    const writer = new SnapshotWriter(disk, directory, tree.openImage())
     rethrow(await new Promise<Error | undefined>((resolve) => writeSnapshot(writer, resolve)))
     writeLog(disk, dataLogDir, histories[at])
     const current = at === 1 ? 2 : 1
@@ -104,7 +101,7 @@ function transaction(zxid: number, time: number): Uint8Array {
 
 export function loggedZxids(disk: Disk, { dataLogDir }: ConfiguredServer): readonly number[] {
   const directory = `${dataLogDir}/version-2`
-  const reader = new TxnLogReader({ disk, directory, after: 0, platform: nativePlatform })
+  const reader = new TxnLogReader({ disk, directory, after: 0 })
   const zxids: number[] = []
   while (reader.next()) zxids.push(reader.zxid)
   reader.close()

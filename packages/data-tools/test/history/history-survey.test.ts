@@ -10,7 +10,6 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { Tree } from '@quorate/tree/tree'
 import { writeMarker } from '../../../log/src/recovery/checkpoint-marker.ts'
 import { surveyHistory } from '../../src/history/history-survey.ts'
@@ -23,11 +22,9 @@ const scratch = scratchDirectory('data-tools')
 async function dataDirectory(name: string): Promise<string> {
   const directory = join(scratch, name)
   mkdirSync(join(directory, 'version-2'), { recursive: true })
-  const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   tree.createSystemNodes()
-  const writer = new SnapshotWriter(toolDisk, join(directory, 'version-2'), tree.openImage(), {
-    platform: nativePlatform,
-  })
+  const writer = new SnapshotWriter(toolDisk, join(directory, 'version-2'), tree.openImage())
   await new Promise<void>((resolve, reject) => {
     writeSnapshot(writer, (error) => (error === undefined ? resolve() : reject(error)))
   })

@@ -9,7 +9,6 @@ import type { Disk } from '@quorate/log/disk/disk'
 import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
 import { epochOf } from '@quorate/protocol/txn/zxid'
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
-import { nativePlatform as platform } from '@quorate/server/platform/native-platform'
 import { readDataEngine } from '@quorate/server/storage/data-engine'
 import { replacedFolderName } from '../../src/commit/replica-files.ts'
 import { epochTargetsOf, restore, resume, unfinishedZxid } from '../../src/restore/restoration.ts'
@@ -35,8 +34,8 @@ function run(disk: Disk, engine: ConsensusName): void {
   const zxid = unfinishedZxid(list)
   if (zxid !== undefined) return resume(list, zxid, true)
   const directory = '/s1/data/version-2'
-  const state = loadAtOnce(BackupState.load({ disk, platform, path: `${directory}/snapshot.0` }))
-  const { highestZxid } = replayLogs(state, { disk, platform, directory })
+  const state = loadAtOnce(BackupState.load({ disk, path: `${directory}/snapshot.0` }))
+  const { highestZxid } = replayLogs(state, { disk, directory })
   state.enterEpoch(chooseEpoch(epochTargetsOf(list), highestZxid, undefined))
   restore(list, state)
 }

@@ -55,7 +55,7 @@ export class BackupState {
    * @throws BackupError BACKUP_DAMAGED
    */
   static *load(source: BackupSource, scratch?: ScratchTree): SlicedLoad<BackupState> {
-    const options = { platform: source.platform, extendedTypesEnabled: true, digestMismatched }
+    const options = { extendedTypesEnabled: true, digestMismatched }
     if (scratch === undefined) {
       const tree = new Tree(options)
       return new BackupState(tree, yield* readBackup(source, tree.loader(), tree))

@@ -1,7 +1,6 @@
 /** Advances a backup by the transaction logs that follow it. Nothing is skipped: a gap before the requested point is an error. */
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { readLong } from '@quorate/protocol/jute/bytes'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { txnType } from '@quorate/protocol/txn/txn-records'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { listLogs, partitionGuardName } from '../disk/data-directories.ts'
@@ -16,7 +15,6 @@ export interface ReplayOptions {
   readonly disk: Disk
   /** The directory that holds the `log.*` files. */
   readonly directory: string
-  readonly platform: Platform
   /** The last transaction to apply. */
   readonly toZxid?: Zxid | undefined
   /** The replay stops before the first transaction with a later timestamp. */

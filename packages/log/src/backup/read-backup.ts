@@ -1,6 +1,5 @@
 /** Reads a backup into a loader, verifies it, and finds its zxid. */
 import { readLong } from '@quorate/protocol/jute/bytes'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { DigestHalves, TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import type { Disk } from '../disk/disk.ts'
@@ -14,7 +13,6 @@ import { BackupError } from './backup-error.ts'
 export interface BackupSource {
   readonly disk: Disk
   readonly path: string
-  readonly platform: Platform
   readonly decompressor?: Decompressor | undefined
   /** The zxid at which the snapshot began, used if the file's contents do not establish it. Default: the zxid in the file name. */
   readonly zxid?: Zxid | undefined

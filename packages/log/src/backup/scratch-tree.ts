@@ -1,5 +1,4 @@
 /** Holds the tree of a backup in a temporary store, so that a backup larger than memory can be restored. */
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { StoreBuilder } from '@quorate/tree/stored/build/store-builder'
 import type { KeyValueStore, StoreDone } from '@quorate/tree/stored/ports/key-value-store'
 import { Tree, type TreeOptions } from '@quorate/tree/tree'
@@ -12,10 +11,10 @@ export class ScratchTree {
   #tree: Tree | undefined
 
   /** @param store an empty store, which the caller closes */
-  constructor(store: KeyValueStore, cacheBytes: number, platform: Platform) {
+  constructor(store: KeyValueStore, cacheBytes: number) {
     this.#store = store
     this.#cacheBytes = cacheBytes
-    this.builder = new StoreBuilder(store, { platform, extendedTypesEnabled: true })
+    this.builder = new StoreBuilder(store, { extendedTypesEnabled: true })
   }
 
   /** Opens the tree. The builder must be finished, and `settle` must have written its nodes to the store. */

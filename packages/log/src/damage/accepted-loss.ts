@@ -4,8 +4,8 @@
  *
  *     {"version":1,"epoch":8}
  */
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Disk, Done } from '../disk/disk.ts'
 import { writeFileAtomically } from '../disk/epoch-files.ts'
 import { readHead } from '../disk/read-file.ts'
@@ -23,6 +23,6 @@ export function readAcceptedLoss(disk: Disk, directory: string): number {
 
 /** @param epoch above every epoch in which the transactions that are given up were committed */
 export function writeAcceptedLoss(disk: Disk, directory: string, epoch: number, done: Done): void {
-  const bytes = purePlatform.utf8Encode(`${JSON.stringify({ version: 1, epoch })}\n`)
+  const bytes = utf8Encode(`${JSON.stringify({ version: 1, epoch })}\n`)
   writeFileAtomically(disk, `${directory}/${acceptedLossName}`, bytes, done)
 }

@@ -10,7 +10,8 @@
  * 2. Apache ZooKeeper and earlier releases leave the file unchanged. They never remove committed transactions, and they truncate others
  *    only for a new leader. So `durable` is evidence only while the epoch on disk is still `epoch`.
  */
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { adler32 } from '@quorate/protocol/platform/adler32'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Disk } from '../disk/disk.ts'
 import { readHead } from '../disk/read-file.ts'
@@ -51,7 +52,7 @@ export function formatDurableMark(mark: DurableMark): Uint8Array {
   const json = JSON.stringify({ version: 1, ...mark })
   const line = `${checksumOf(json)} ${json}`
   const length = Math.max(copyBytesMin, Math.ceil((line.length + 1) / sectorBytes) * sectorBytes)
-  return purePlatform.utf8Encode(`${line.padEnd(length - 1)}\n`.repeat(2))
+  return utf8Encode(`${line.padEnd(length - 1)}\n`.repeat(2))
 }
 
 /** @param directory the version-2 folder of dataDir */
@@ -79,6 +80,6 @@ export function expectedZxidsOf(mark: DurableMark | undefined, found: MarkedEpoc
 }
 
 function checksumOf(text: string): string {
-  const bytes = purePlatform.utf8Encode(text)
-  return (purePlatform.adler32(1, bytes, 0, bytes.length) >>> 0).toString(16)
+  const bytes = utf8Encode(text)
+  return (adler32(1, bytes, 0, bytes.length) >>> 0).toString(16)
 }

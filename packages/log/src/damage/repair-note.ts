@@ -4,7 +4,7 @@
  *
  *     {"version":1,"reason":"…","number":1,"isSetAside":false}
  */
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Disk, Done } from '../disk/disk.ts'
 import { writeFileAtomically } from '../disk/epoch-files.ts'
 import { readHead } from '../disk/read-file.ts'
@@ -27,7 +27,7 @@ export function readRepairNote(disk: Disk, directory: string): RepairNote | unde
   if (!names.includes(repairNoteName)) return undefined
   try {
     const bytes = readHead(disk, `${directory}/${repairNoteName}`, fileBytesMax)
-    const note = JSON.parse(purePlatform.utf8Decode(bytes, 0, bytes.length)) as RepairNote
+    const note = JSON.parse(utf8Decode(bytes, 0, bytes.length)) as RepairNote
     const { reason, number, isSetAside } = note
     if (typeof reason === 'string' && Number.isInteger(number) && number > 0)
       return { reason, number, isSetAside }
@@ -38,6 +38,6 @@ export function readRepairNote(disk: Disk, directory: string): RepairNote | unde
 }
 
 export function writeRepairNote(disk: Disk, directory: string, note: RepairNote, done: Done): void {
-  const bytes = purePlatform.utf8Encode(`${JSON.stringify({ version: 1, ...note })}\n`)
+  const bytes = utf8Encode(`${JSON.stringify({ version: 1, ...note })}\n`)
   writeFileAtomically(disk, `${directory}/${repairNoteName}`, bytes, done)
 }

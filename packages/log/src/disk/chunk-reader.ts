@@ -4,7 +4,7 @@
  * Callers read fields directly from {@link ChunkReader.bytes} at {@link ChunkReader.position}, after {@link ChunkReader.ensure} has
  * confirmed that the bytes are buffered.
  */
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import type { DiskFile } from './disk.ts'
 
 /** A sequential source of bytes. */
@@ -45,26 +45,26 @@ export class ChunkReader {
   /** The next byte, as an index into {@link bytes}. */
   position = 0
   readonly #source: ByteSource
-  readonly #platform: Platform | undefined
   #end = 0
   /** The stream's offset of bytes[0]. */
   #base: number
+  readonly #isSummed: boolean
   #adler = 1
   #summed = 0
 
-  /** @param platform required if {@link checksum} will be called */
   constructor(
     source: ByteSource,
     options: {
       readonly chunkBytes?: number
       readonly offset?: number
-      readonly platform?: Platform
+      /** Required if {@link checksum} will be called. */
+      readonly isSummed?: boolean
     } = {},
   ) {
     this.#source = source
     this.bytes = new Uint8Array(options.chunkBytes ?? chunkBytesDefault)
     this.#base = options.offset ?? 0
-    this.#platform = options.platform
+    this.#isSummed = options.isSummed ?? false
   }
 
   /** The stream's offset of the next byte. */
@@ -84,8 +84,8 @@ export class ChunkReader {
 
   /** Adler-32 of everything before {@link position}. */
   checksum(): number {
-    if (this.#platform !== undefined && this.#summed < this.position) {
-      this.#adler = this.#platform.adler32(this.#adler, this.bytes, this.#summed, this.position)
+    if (this.#isSummed && this.#summed < this.position) {
+      this.#adler = adler32(this.#adler, this.bytes, this.#summed, this.position)
       this.#summed = this.position
     }
     return this.#adler

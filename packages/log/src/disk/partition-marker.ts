@@ -8,7 +8,7 @@
  * The second file is named like the newest transaction log but is not a valid log. Apache ZooKeeper and earlier versions of Quorate
  * therefore refuse to start, and do not serve the root group as if it were the whole tree.
  */
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { ReplicaPlaces } from '../directory/inventory.ts'
 import { LogError } from '../log-error.ts'
 import { partitionGuardName, versionDirectory } from './data-directories.ts'
@@ -74,7 +74,7 @@ export function writePartitionMarker(
     (written) => {
       const directory = versionDirectory(parent)
       disk.makeDirectory(directory)
-      writeFileAtomically(disk, `${directory}/${name}`, purePlatform.utf8Encode(text), written)
+      writeFileAtomically(disk, `${directory}/${name}`, utf8Encode(text), written)
     }
   const marker = `${JSON.stringify({ format: partitionedDataFormat, patterns, serverId })}\n`
   inSteps(
@@ -85,7 +85,7 @@ export function writePartitionMarker(
 
 function parseMarker(bytes: Uint8Array): PartitionMarker | undefined {
   try {
-    const text = purePlatform.utf8Decode(bytes, 0, bytes.length)
+    const text = utf8Decode(bytes, 0, bytes.length)
     const { format, patterns, serverId } = JSON.parse(text) as Record<string, unknown>
     if (format !== partitionedDataFormat || !Array.isArray(patterns)) return undefined
     if (!patterns.every((pattern) => typeof pattern === 'string')) return undefined

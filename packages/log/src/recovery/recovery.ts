@@ -10,7 +10,6 @@
  * at a damaged end marker in the middle of the log, and does not fsync what it recovers.
  */
 import { assertInvariant, InvariantError } from '@quorate/protocol/platform/invariant'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
@@ -57,7 +56,6 @@ export interface RecoveryOptions extends LoadPacing {
   /** dataLogDir, or dataDir if dataLogDir is not set. */
   readonly logDirectory: string
   readonly target: RecoveryTarget
-  readonly platform?: Platform
   readonly decompressor?: Decompressor
   /** `snapshot.trust.empty`: replay logs without any snapshot into an empty tree. */
   readonly trustsEmptySnapshot?: boolean
@@ -272,7 +270,7 @@ class RecoveryRun {
   }
 
   *#load(snapshot: SnapshotFile): SlicedLoad<SnapshotSections | undefined> {
-    const { disk, target, platform, decompressor, loadSliceBytes } = this.#options
+    const { disk, target, decompressor, loadSliceBytes } = this.#options
     try {
       const format = markerFormat(disk, snapshot)
       if (format !== undefined && format !== storedDataFormat)
@@ -291,7 +289,6 @@ class RecoveryRun {
         snapshot,
         loader,
         decompressor,
-        platform: platform ?? purePlatform,
       })
     } catch (error) {
       // A bug is not a damaged file, and no reason to fall back to an older snapshot.
@@ -307,7 +304,7 @@ class RecoveryRun {
   }
 
   *#replay(after: Zxid, mayOverlap: boolean): SlicedLoad<TxnLogReader> {
-    const { disk, platform, loadSliceBytes = loadSliceBytesDefault } = this.#options
+    const { disk, loadSliceBytes = loadSliceBytesDefault } = this.#options
     const directory = this.#log
     const reader = new TxnLogReader({
       disk,
@@ -315,7 +312,6 @@ class RecoveryRun {
       after,
       mayOverlap,
       expectedZxids: this.#options.expectedZxids,
-      platform: platform ?? purePlatform,
     })
     try {
       while (this.#replaySlice(reader, loadSliceBytes)) yield reader.progress

@@ -6,8 +6,9 @@
 import type { Acl } from '@quorate/protocol/client/acl'
 import { statPersistedLength } from '@quorate/protocol/client/stat'
 import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { InvariantError } from '@quorate/protocol/platform/invariant'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { readSessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { DigestHalves, TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import { chunkBytesDefault, ChunkReader } from '../disk/chunk-reader.ts'
@@ -42,7 +43,6 @@ export interface ReadSnapshotOptions {
   readonly snapshot: SnapshotFile
   /** The loader of an empty tree. */
   readonly loader: TreeLoader
-  readonly platform?: Platform
   /** Without a decompressor, a gzip snapshot is refused. */
   readonly decompressor?: Decompressor | undefined
   /** Uncompressed bytes in a slice; see {@link readSnapshotInSlices}. */
@@ -97,7 +97,7 @@ export function* readSnapshotInSlices(options: ReadSnapshotOptions): SlicedLoad<
   const source = new SnapshotSource(disk, snapshot, options.decompressor)
   try {
     const chunks = new ChunkReader(source, {
-      platform: options.platform ?? purePlatform,
+      isSummed: true,
       chunkBytes: Math.min(chunkBytesDefault, source.fileBytes + 1),
     })
     const parser = new SnapshotParser(chunks, options)
@@ -122,11 +122,9 @@ class SnapshotParser {
   readonly #chunks: ChunkReader
   readonly #path: string
   readonly #loader: TreeLoader
-  readonly #platform: Platform
   readonly #position: ReadSnapshotOptions['position']
 
   constructor(chunks: ChunkReader, options: ReadSnapshotOptions) {
-    this.#platform = options.platform ?? purePlatform
     this.#chunks = chunks
     this.#path = options.snapshot.path
     this.#loader = options.loader
@@ -257,7 +255,7 @@ class SnapshotParser {
     if (!chunks.ensure(distance + sealLength)) return false
     const { bytes, position } = chunks
     const end = position + distance
-    const checksum = this.#platform.adler32(chunks.checksum(), bytes, position, end)
+    const checksum = adler32(chunks.checksum(), bytes, position, end)
     return isSeal(bytes, end, checksum)
   }
 
@@ -298,7 +296,7 @@ class SnapshotParser {
     this.#need(4 + length)
     const start = this.#chunks.position + 4
     this.#chunks.position = start + length
-    return this.#platform.utf8Decode(this.#chunks.bytes, start, start + length)
+    return utf8Decode(this.#chunks.bytes, start, start + length)
   }
 
   #lengthAt(distance: number, what: string): number {

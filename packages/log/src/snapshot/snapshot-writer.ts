@@ -8,8 +8,8 @@
  * Compatibility: Apache ZooKeeper writes periodic snapshots in place and without an fsync, so a crash can leave a partial one.
  */
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { InvariantError } from '@quorate/protocol/platform/invariant'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import type { Compressor } from './compression.ts'
 import { writeCutSection } from './cut-section.ts'
@@ -23,7 +23,6 @@ import { OutcomeSection } from './outcome-section.ts'
 import { snapshotDigestVersion, writeSeal, writeSnapshotHeader } from './snapshot-format.ts'
 
 export interface SnapshotWriterOptions {
-  readonly platform: Platform
   /** `digest.enabled` */
   readonly writesDigest: boolean
   /** `serializeLastProcessedZxid.enabled` */
@@ -41,7 +40,6 @@ export interface SnapshotWriterOptions {
 }
 
 export const snapshotWriterDefaults: SnapshotWriterOptions = {
-  platform: purePlatform,
   writesDigest: true,
   writesLastZxid: true,
   gzip: undefined,
@@ -93,7 +91,7 @@ export class SnapshotWriter {
     const { gzip, snappy } = this.#options
     const compression = gzip !== undefined ? 'gz' : snappy !== undefined ? 'snappy' : 'none'
     this.path = `${directory}/${options.fileName ?? snapshotName(image.zxid, compression)}`
-    this.#writer = new JuteWriter(this.#options.sliceBytes + 4_096, this.#options.platform)
+    this.#writer = new JuteWriter(this.#options.sliceBytes + 4_096)
   }
 
   /** Bytes of the file so far. */
@@ -231,7 +229,7 @@ export class SnapshotWriter {
 
   #sum(): number {
     const { bytes, position } = this.#writer
-    this.#adler = this.#options.platform.adler32(this.#adler, bytes, this.#summed, position)
+    this.#adler = adler32(this.#adler, bytes, this.#summed, position)
     this.#summed = position
     return this.#adler
   }

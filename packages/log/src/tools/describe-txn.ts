@@ -2,8 +2,8 @@
 import type { Acl } from '@quorate/protocol/client/acl'
 import { OpCode, opName } from '@quorate/protocol/client/op-code'
 import { decode } from '@quorate/protocol/jute/codec'
-import { base64Encode } from '@quorate/protocol/platform/base64'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'
+import { fromUint8Array } from 'js-base64'
 import { countPageEntries, type PartitionTxn } from '@quorate/protocol/txn/partition-txn'
 import { type Txn, txn as txnCodec, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import { formatSessionId, formatZxid } from '@quorate/protocol/txn/zxid'
@@ -43,10 +43,10 @@ export function txnToJson(bytes: Uint8Array): Readonly<Record<string, unknown>> 
 function bodyToJson(body: TxnBody): Record<string, unknown> {
   const { type, ...rest } = body
   const json: Record<string, unknown> = { type: opName(type), ...rest }
-  if ('data' in body) json['data'] = body.data === null ? null : base64Encode(body.data)
+  if ('data' in body) json['data'] = body.data === null ? null : fromUint8Array(body.data)
   if (body.type === OpCode.partition) {
     json['cleanUp'] = formatSessionId(body.cleanUp)
-    json['page'] = body.page === null ? null : base64Encode(body.page)
+    json['page'] = body.page === null ? null : fromUint8Array(body.page)
   }
   if ('txns' in body) json['txns'] = body.txns.map(bodyToJson)
   return json

@@ -1,5 +1,4 @@
 /** Manual operations on a log file, for use while the server is stopped. They write a copy and never change the original. */
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
 import { readFile } from '../disk/read-file.ts'
@@ -35,13 +34,8 @@ export type LogCopyDone = (error: Error | undefined, copy?: LogCopy) => void
 const copyBytes = 1_048_576
 
 /** Copies the records before the first damaged one. Everything from there on is left out. */
-export function recoverLog(
-  disk: Disk,
-  plan: LogCopyPlan,
-  done: LogCopyDone,
-  platform: Platform = purePlatform,
-): void {
-  copyPrefix(disk, { ...plan, upTo: Infinity, platform }, done)
+export function recoverLog(disk: Disk, plan: LogCopyPlan, done: LogCopyDone): void {
+  copyPrefix(disk, { ...plan, upTo: Infinity }, done)
 }
 
 /** Copies the records up to and including `zxid`. */
@@ -49,14 +43,12 @@ export function chopLog(
   disk: Disk,
   chop: LogCopyPlan & { readonly zxid: Zxid },
   done: LogCopyDone,
-  platform: Platform = purePlatform,
 ): void {
-  copyPrefix(disk, { path: chop.path, to: chop.to, upTo: chop.zxid, platform }, done)
+  copyPrefix(disk, { path: chop.path, to: chop.to, upTo: chop.zxid }, done)
 }
 
 interface PrefixCopy extends LogCopyPlan {
   readonly upTo: Zxid
-  readonly platform: Platform
 }
 
 function copyPrefix(disk: Disk, task: PrefixCopy, done: LogCopyDone): void {
@@ -81,7 +73,7 @@ function measurePrefix(disk: Disk, task: PrefixCopy): LogCopy {
 
 /** How far the records may be copied, and why no further. */
 function findPrefix(disk: Disk, task: PrefixCopy): Omit<LogCopy, 'leftOutBytes'> {
-  const reader = new LogFileReader(disk, task.path, task.platform)
+  const reader = new LogFileReader(disk, task.path)
   let recordCount = 0
   let lastZxid = -1
   const end = (endedBy: LogCopy['endedBy'], offset: number, reason: string) => {

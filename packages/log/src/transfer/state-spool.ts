@@ -9,7 +9,7 @@
  */
 import { concatBytes } from '@quorate/protocol/jute/bytes'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Disk, Done } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'
@@ -29,7 +29,6 @@ export interface StateSpoolOptions {
   readonly zxid: Zxid
   /** Unique among the spools of one process, because the previous spool may still have a write in flight when this one starts. */
   readonly attempt: number
-  readonly platform?: Platform
   /** Whether to store the write results that a Quorate leader appends to the snapshot; see SnapshotWriter. Default true. */
   readonly keepsTail?: boolean
   /** Called at most once, when the disk fails. */
@@ -41,7 +40,6 @@ export class StateSpool {
   /** Called when all queued bytes have been written. */
   onDrained: (() => void) | undefined
   readonly #options: StateSpoolOptions
-  readonly #platform: Platform
   readonly #scanner = new StateStreamScanner()
   /** Whether the sections that precede the outcome entries have been queued. */
   #isTailBegun = false
@@ -60,7 +58,6 @@ export class StateSpool {
 
   constructor(options: StateSpoolOptions) {
     this.#options = options
-    this.#platform = options.platform ?? purePlatform
     // Recovery removes files with such a name, and it cannot collide with the temporary name of a local snapshot.
     const name = `snapshot.${formatZxid(options.zxid)}.received-${options.attempt}.tmp`
     this.path = `${options.directory}/${name}`
@@ -162,7 +159,7 @@ export class StateSpool {
   #enqueue(bytes: Uint8Array, start: number, end: number): void {
     if (end === start || this.#isOver) return
     const copy = bytes.slice(start, end)
-    this.#adler = this.#platform.adler32(this.#adler, copy, 0, copy.length)
+    this.#adler = adler32(this.#adler, copy, 0, copy.length)
     this.#queue.push(copy)
     this.#queuedBytes += copy.length
     if (!this.#isWriting) this.#writeNext()

@@ -1,5 +1,4 @@
 /** Compares one log file, while it is read, with the files before it. Only Apache ZooKeeper's files overlap; see repeated-records.ts. */
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { DataFile } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
@@ -10,7 +9,6 @@ import { isUnreadableWrite, type LoggedRecord, type RepeatedRecords } from './re
 
 export interface OverlapParts {
   readonly disk: Disk
-  readonly platform: Platform
   /** All log files, and the index of the one that is read. */
   readonly files: readonly DataFile[]
   readonly index: number
@@ -32,10 +30,10 @@ export function findEarlierCopy(
     : (findEarlierCopy({ ...parts, index }) ?? { index, offset })
 }
 
-function offsetAfter({ disk, platform, files, index, after }: OverlapParts): number | undefined {
+function offsetAfter({ disk, files, index, after }: OverlapParts): number | undefined {
   let reader: LogFileReader | undefined
   try {
-    reader = new LogFileReader(disk, files[index]!.path, platform, undefined, () => true)
+    reader = new LogFileReader(disk, files[index]!.path, undefined, () => true)
     while (reader.next()) if (reader.zxid > after) return reader.offset
   } catch (error) {
     // Nothing shows that this file is needed, so its damage must not prevent a start.
@@ -82,7 +80,7 @@ export class FileOverlap {
   }
 
   #search(fileCount: number): RepeatedRecords {
-    const { files, disk, platform } = this.#parts
-    return repeatedRecordsIn(files.slice(0, fileCount), disk, platform)
+    const { files, disk } = this.#parts
+    return repeatedRecordsIn(files.slice(0, fileCount), disk)
   }
 }

@@ -5,7 +5,6 @@
  * zxids always increase.
  */
 import { readInt32 } from '@quorate/protocol/jute/bytes'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import { txnType } from '@quorate/protocol/txn/txn-records'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { chunkBytesDefault, ChunkReader, fileSource } from '../disk/chunk-reader.ts'
@@ -45,7 +44,6 @@ export class LogFileReader {
   readonly #disk: Disk
   readonly #file: DiskFile
   readonly #size: number
-  readonly #platform: Platform
   readonly #chunks: ChunkReader
   #tail: LogTail | undefined
   #header: LogHeader | undefined
@@ -61,7 +59,6 @@ export class LogFileReader {
   constructor(
     disk: Disk,
     path: string,
-    platform: Platform = purePlatform,
     from?: LogPlace,
     maySkip?: (record: LoggedRecord) => boolean,
   ) {
@@ -69,7 +66,6 @@ export class LogFileReader {
     this.path = path
     this.#disk = disk
     this.#file = disk.openForRead(path)
-    this.#platform = platform
     const offset = from?.offset ?? 0
     try {
       this.#size = this.#file.size()
@@ -125,7 +121,7 @@ export class LogFileReader {
     if (span > remaining || !chunks.ensure(span)) {
       return this.#finish(`a record of ${span} bytes extends past the end of the file`)
     }
-    if (!isFrameValid(chunks.bytes, chunks.position, length, this.#platform)) {
+    if (!isFrameValid(chunks.bytes, chunks.position, length)) {
       return this.#finish("a record's checksum or end marker is wrong")
     }
     this.#take(length)
@@ -146,7 +142,7 @@ export class LogFileReader {
 
   #isRepeated(): boolean {
     if (this.zxid < this.#firstZxid!) return true
-    this.#repeated ??= repeatedRecordsIn([{ path: this.path, zxid: 0 }], this.#disk, this.#platform)
+    this.#repeated ??= repeatedRecordsIn([{ path: this.path, zxid: 0 }], this.#disk)
     return this.#repeated.hold(this)
   }
 
@@ -214,7 +210,6 @@ export class LogFileReader {
     return classifyTail({
       file: this.#file,
       path: this.path,
-      platform: this.#platform,
       offset: this.#chunks.offset,
       reason,
       lastZxid: this.zxid,
@@ -227,13 +222,6 @@ export class LogFileReader {
 }
 
 /** A search for first copies in these files. */
-export function repeatedRecordsIn(
-  files: readonly SearchedFile[],
-  disk: Disk,
-  platform: Platform,
-): RepeatedRecords {
-  return new RepeatedRecords(
-    files,
-    (path) => new LogFileReader(disk, path, platform, undefined, () => true),
-  )
+export function repeatedRecordsIn(files: readonly SearchedFile[], disk: Disk): RepeatedRecords {
+  return new RepeatedRecords(files, (path) => new LogFileReader(disk, path, undefined, () => true))
 }

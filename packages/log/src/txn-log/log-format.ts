@@ -9,7 +9,8 @@
  */
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32, readLong, readUint32, writeInt32 } from '@quorate/protocol/jute/bytes'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { adler32 } from '@quorate/protocol/platform/adler32'
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 
@@ -56,33 +57,23 @@ export function isLogHeader(bytes: Uint8Array, at: number): boolean {
 }
 
 /** Writes the record of a txn at `at`. */
-export function writeRecord(
-  bytes: Uint8Array,
-  at: number,
-  txn: Uint8Array,
-  platform: Platform,
-): void {
+export function writeRecord(bytes: Uint8Array, at: number, txn: Uint8Array): void {
   const start = at + frameStartLength
   writeInt32(bytes, at, 0)
-  writeInt32(bytes, at + 4, platform.adler32(1, txn, 0, txn.length))
+  writeInt32(bytes, at + 4, adler32(1, txn, 0, txn.length))
   writeInt32(bytes, at + 8, txn.length)
-  platform.copy(txn, 0, txn.length, bytes, start)
+  copyBytes(txn, 0, txn.length, bytes, start)
   bytes[start + txn.length] = endMarker
 }
 
 /** Whether checksum and end marker of the record at `at` are right; all of it must be in `bytes`. */
-export function isFrameValid(
-  bytes: Uint8Array,
-  at: number,
-  txnLength: number,
-  platform: Platform,
-): boolean {
+export function isFrameValid(bytes: Uint8Array, at: number, txnLength: number): boolean {
   const start = at + frameStartLength
   const end = start + txnLength
   return (
     bytes[end] === endMarker &&
     readInt32(bytes, at) === 0 &&
-    readUint32(bytes, at + 4) === platform.adler32(1, bytes, start, end)
+    readUint32(bytes, at + 4) === adler32(1, bytes, start, end)
   )
 }
 

@@ -1,5 +1,4 @@
 /** Identifies the history of files that have no `durableMark`, or one of an earlier release, by the log files that begin an epoch. */
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { counterOf } from '@quorate/protocol/txn/zxid'
 import { type HistoryRun, runCountMax } from '@quorate/protocol/peer/lineage'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
@@ -9,16 +8,16 @@ import type { Disk } from '../disk/disk.ts'
 import { LogFileReader } from './log-file-reader.ts'
 
 /** Reads the start of a few of the oldest such files. One that is damaged is only less evidence. */
-export function loggedRuns(disk: Disk, directory: string, platform: Platform): HistoryRun[] {
+export function loggedRuns(disk: Disk, directory: string): HistoryRun[] {
   const logs = ifReadable(() => listLogs(disk, directory)) ?? []
   return logs
     .filter(({ zxid }) => counterOf(zxid) === 1)
     .slice(0, runCountMax)
-    .flatMap((log) => ifReadable(() => runAtStart(disk, log, platform)) ?? [])
+    .flatMap((log) => ifReadable(() => runAtStart(disk, log)) ?? [])
 }
 
-function runAtStart(disk: Disk, log: DataFile, platform: Platform): HistoryRun | undefined {
-  const reader = new LogFileReader(disk, log.path, platform)
+function runAtStart(disk: Disk, log: DataFile): HistoryRun | undefined {
+  const reader = new LogFileReader(disk, log.path)
   try {
     // A Raft term begins with an entry that has no time.
     for (const zxid of [log.zxid, log.zxid + 1]) {

@@ -14,8 +14,8 @@
  *    (durable-mark.ts) tells them apart.
  */
 import { readInt32, readUint32 } from '@quorate/protocol/jute/bytes'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { txnHeaderLength, txnType } from '@quorate/protocol/txn/txn-records'
 import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { chunkBytesDefault } from '../disk/chunk-reader.ts'
@@ -62,7 +62,6 @@ export interface LogTail {
 export interface BrokenRecord {
   readonly file: DiskFile
   readonly path: string
-  readonly platform: Platform
   /** The offset of the first broken record. */
   readonly offset: number
   readonly reason: string
@@ -171,7 +170,7 @@ function offsetAfterBroken(broken: BrokenRecord, dataEnd: number): number {
 
 /** Whether the broken record would be intact with a shorter length, one that ends it before `end`. */
 function isIntactIfShorter(
-  { file, offset, platform }: BrokenRecord,
+  { file, offset }: BrokenRecord,
   { end, checksum }: { readonly end: number; readonly checksum: number },
 ): boolean {
   const chunk = new Uint8Array(Math.min(chunkBytesDefault, end - offset))
@@ -185,11 +184,11 @@ function isIntactIfShorter(
       i >= 0 && i < count;
       i = chunk.indexOf(endMarker, i + 1)
     ) {
-      adler = platform.adler32(adler, chunk, summed, i)
+      adler = adler32(adler, chunk, summed, i)
       summed = i
       if (adler === checksum) return true
     }
-    adler = platform.adler32(adler, chunk, summed, count)
+    adler = adler32(adler, chunk, summed, count)
     at += count
   }
   return false
@@ -209,7 +208,7 @@ function findRecord(
       if (at + i + frameLength + length > dataEnd) continue
       const record = new Uint8Array(frameLength + length)
       const whole = broken.file.read(record, 0, record.length, at + i) === record.length
-      if (whole && isFrameValid(record, 0, length, broken.platform)) return at + i
+      if (whole && isFrameValid(record, 0, length)) return at + i
     }
   }
   return -1
@@ -253,13 +252,13 @@ function isWritten(broken: BrokenRecord): boolean {
 }
 
 /** Whether the broken record, taken to extend to the next one, is intact except for one bit in its payload, checksum or framing. */
-function isBitFlipped({ file, offset, platform }: BrokenRecord, nextRecord: number): boolean {
+function isBitFlipped({ file, offset }: BrokenRecord, nextRecord: number): boolean {
   const record = new Uint8Array(nextRecord - offset)
   file.read(record, 0, record.length, offset)
   const end = record.length - 1
   if (end <= frameStartLength) return false
   const stored = readUint32(record, 4)
-  const found = platform.adler32(1, record, frameStartLength, end)
+  const found = adler32(1, record, frameStartLength, end)
   const flipped = (stored ^ found) >>> 0
   // A lost sector may have had only one bit set.
   const isInWrittenSector = (at: number): boolean => {

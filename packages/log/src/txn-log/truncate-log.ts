@@ -7,7 +7,6 @@
  *
  * Compatibility: Apache ZooKeeper keeps one record too many if the zxid is not in the log, and does not remove newer snapshots.
  */
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { listLogs, listSnapshots, removeFiles } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
@@ -28,7 +27,6 @@ export interface TruncateLogOptions {
   readonly logDirectory: string
   /** The last transaction to keep. */
   readonly zxid: Zxid
-  readonly platform?: Platform
 }
 
 interface Cut {
@@ -58,9 +56,9 @@ export function truncateLogTail(
   backgroundDisk: Disk,
   done: Done,
 ): void {
-  const { logDirectory: directory, zxid: after, platform = purePlatform, places } = options
+  const { logDirectory: directory, zxid: after, places } = options
   const find = (disk: Disk): Cut | undefined => {
-    const reader = new TxnLogReader({ disk, directory, after, platform, places })
+    const reader = new TxnLogReader({ disk, directory, after, places })
     try {
       return reader.next() ? reader.place : undefined
     } finally {
@@ -109,11 +107,11 @@ function findCut(options: TruncateLogOptions): Cut | undefined {
 
 /** Apache ZooKeeper may also have logged the records in files before those that were read from `base` on. */
 function earliestCopyOf(cut: Cut, options: TruncateLogOptions, base: Zxid): Cut {
-  const { disk, zxid: after, platform = purePlatform } = options
+  const { disk, zxid: after } = options
   const files = listLogs(disk, options.logDirectory)
   const index = files.findIndex(({ path }) => path === cut.file)
   if (files[index]!.zxid > base + 1) return cut
-  const copy = findEarlierCopy({ disk, platform, files, index, after })
+  const copy = findEarlierCopy({ disk, files, index, after })
   return copy === undefined ? cut : { file: files[copy.index]!.path, offset: copy.offset }
 }
 
@@ -129,7 +127,6 @@ function readAround(
     disk: options.disk,
     directory: options.logDirectory,
     after: base,
-    platform: options.platform ?? purePlatform,
   })
   let last = base
   let cut: Cut | undefined

@@ -8,7 +8,6 @@
  *    earlier file is accepted if the next file starts with the next zxid, or leaves no gap and a crash explains the tear.
  * 4. A record that Apache ZooKeeper has logged several times is returned once, in whichever files its copies are.
  */
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { indexAt } from '../directory/inventory.ts'
 import { isLogGap } from '../directory/log-continuity.ts'
@@ -29,7 +28,6 @@ export interface TxnLogReaderOptions {
   readonly directory: string
   /** Records with larger zxids are read. */
   readonly after: Zxid
-  readonly platform?: Platform
   /** An index of record offsets from earlier readers. This reader adds the records that it skips. */
   readonly places?: LogPlaces | undefined
   /** Whether Apache ZooKeeper may have written the files. Like its recovery, the reader then also searches the file that holds `after`. */
@@ -48,7 +46,6 @@ export class TxnLogReader {
   readonly tails: LogTail[] = []
   readonly #disk: Disk
   readonly #after: Zxid
-  readonly #platform: Platform
   readonly #files: readonly DataFile[]
   readonly #places: LogPlaces | undefined
   readonly #expectedZxids: readonly Zxid[]
@@ -66,7 +63,6 @@ export class TxnLogReader {
     this.zxid = options.after
     this.#places = options.places
     this.#expectedZxids = options.expectedZxids ?? []
-    this.#platform = options.platform ?? purePlatform
     this.#files = listLogs(options.disk, options.directory)
     const first = (this.#fileIndex = indexAt(this.#files, options.after + 1))
     const mayRepeat = options.mayOverlap === true && this.#files[first]?.zxid === options.after + 1
@@ -110,7 +106,6 @@ export class TxnLogReader {
   get #overlapParts(): OverlapParts {
     return {
       disk: this.#disk,
-      platform: this.#platform,
       files: this.#files,
       index: this.#fileIndex,
       after: this.#after,
@@ -122,7 +117,7 @@ export class TxnLogReader {
     if (file === undefined) return undefined
     const from = this.#places?.find(file.path, this.#after)
     const overlap = (this.#overlap = new FileOverlap(this.#overlapParts))
-    this.#current = new LogFileReader(this.#disk, file.path, this.#platform, from, (record) =>
+    this.#current = new LogFileReader(this.#disk, file.path, from, (record) =>
       overlap.repeatsAnyFile(record),
     )
     this.#isFirst = true

@@ -9,7 +9,6 @@
  *    the open file, and each sync tries again. The server's memory may then be the only copy of its data, so it must keep running.
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
@@ -22,7 +21,6 @@ import type { LogPlace, LogPlaces } from './log-places.ts'
 import { Preallocation } from './preallocation.ts'
 
 export interface TxnLogOptions {
-  readonly platform: Platform
   /** The most zeros to preallocate at once (`preAllocSize`). 0 or less disables preallocation. */
   readonly preallocateBytes: number
   /** The log rolls to a new file once it exceeds this size after an fsync (`txnLogSizeLimitInKb`). 0 or less means no limit. */
@@ -36,7 +34,6 @@ export interface TxnLogOptions {
 }
 
 export const txnLogDefaults: TxnLogOptions = {
-  platform: purePlatform,
   preallocateBytes: 64 * 1_048_576,
   fileSizeMax: -1,
   isSyncForced: true,
@@ -117,7 +114,7 @@ export class TxnLog {
     const at = batch.length
     const end = at + frameLength + txn.length
     if (end > batch.bytes.length) growBatch(batch, end)
-    writeRecord(batch.bytes, at, txn, this.#options.platform)
+    writeRecord(batch.bytes, at, txn)
     if (at >>> placeShift !== end >>> placeShift) (batch.places ??= []).push({ zxid, offset: at })
     batch.length = end
     this.#bytesSinceRoll += end - at

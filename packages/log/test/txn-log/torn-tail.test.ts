@@ -11,12 +11,11 @@ import {
 } from '../../src/txn-log/log-format.ts'
 import type { LogTail } from '../../src/txn-log/torn-tail.ts'
 import { concatBytes } from '@quorate/protocol/jute/bytes'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { createTxn, range } from '../log-builder.ts'
 
 function framed(txn: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(frameLength + txn.length)
-  writeRecord(bytes, 0, txn, purePlatform)
+  writeRecord(bytes, 0, txn)
   return bytes
 }
 

@@ -7,7 +7,7 @@ import type { Groups } from '../ports/groups.ts'
 import type { Placement } from '../ports/placement.ts'
 
 export interface BackupParts {
-  readonly environment: Pick<Environment, 'serverId' | 'clock' | 'random' | 'platform'>
+  readonly environment: Pick<Environment, 'serverId' | 'clock' | 'random'>
   readonly groups: Pick<Groups, 'call' | 'barrier'>
   readonly placement: Pick<Placement, 'layout' | 'groups' | 'units'>
 }

@@ -1,5 +1,5 @@
 /** What a backup records about its cut, so that each group's log can be replayed on top of it. It is stored as JSON. */
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { DigestHalves } from '@quorate/tree/snapshot/snapshot-image'
 import type { GroupId } from '../model/records.ts'
@@ -24,11 +24,11 @@ export interface CutRecord {
   readonly groups: readonly GroupCut[]
 }
 
-export function encodeCutRecord(record: CutRecord, platform: Platform): Uint8Array {
-  return platform.utf8Encode(JSON.stringify(record))
+export function encodeCutRecord(record: CutRecord): Uint8Array {
+  return utf8Encode(JSON.stringify(record))
 }
 
 /** @param bytes have been verified by the snapshot's seal */
-export function decodeCutRecord(bytes: Uint8Array, platform: Platform): CutRecord {
-  return JSON.parse(platform.utf8Decode(bytes, 0, bytes.length)) as CutRecord
+export function decodeCutRecord(bytes: Uint8Array): CutRecord {
+  return JSON.parse(utf8Decode(bytes, 0, bytes.length)) as CutRecord
 }

@@ -16,7 +16,7 @@ export class ImageReader {
     this.group = group
     this.#parts = parts
     this.#id = id
-    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform: parts.environment.platform })
+    this.#reader = new JuteReader(new Uint8Array(0), 0, 0)
   }
 
   /**

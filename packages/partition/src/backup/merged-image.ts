@@ -55,13 +55,12 @@ export class MergedImage implements SnapshotImage {
   #hasMore = true
 
   constructor(parts: BackupParts, cut: CutImages) {
-    const { platform } = parts.environment
     this.zxid = cut.zxid
-    this.cutSection = cut.record && encodeCutRecord(cut.record, platform)
+    this.cutSection = cut.record && encodeCutRecord(cut.record)
     this.#parts = parts
     this.#cut = cut
-    this.#buffer = new JuteWriter(4_096, platform)
-    this.#check = new SnapshotCheck(platform, 0)
+    this.#buffer = new JuteWriter(4_096)
+    this.#check = new SnapshotCheck(0)
     this.#steps = this.#merge()
     this.#renewal = this.#renewLater()
   }

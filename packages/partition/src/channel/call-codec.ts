@@ -7,7 +7,6 @@
 import { JuteError } from '@quorate/protocol/jute/jute-error'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { CallName, Outcome, Refusal } from '../model/commands.ts'
 
 export interface DecodedCall {
@@ -21,28 +20,33 @@ export function refused(refusal: Refusal, message: string): Outcome<never> {
   return { ok: false, refusal, message }
 }
 
-export function encodeCall(
-  { name, args, payload }: { name: CallName; args: object; payload?: Uint8Array | undefined },
-  platform: Platform,
-): Uint8Array {
-  const writer = new JuteWriter(128 + (payload?.length ?? 0), platform)
+export function encodeCall({
+  name,
+  args,
+  payload,
+}: {
+  name: CallName
+  args: object
+  payload?: Uint8Array | undefined
+}): Uint8Array {
+  const writer = new JuteWriter(128 + (payload?.length ?? 0))
   writer.writeString(JSON.stringify({ name, args }))
   writer.writeBuffer(payload ?? null)
   return writer.written()
 }
 
 /** @throws JuteError */
-export function decodeCall(body: Uint8Array, platform: Platform): DecodedCall {
-  const reader = readerOf(body, platform)
+export function decodeCall(body: Uint8Array): DecodedCall {
+  const reader = readerOf(body)
   const { name, args } = readObject(reader)
   if (typeof name !== 'string' || !isObject(args))
     throw malformed('a call lacks its name or arguments')
   return { name, args, payload: reader.readBuffer() ?? undefined }
 }
 
-export function encodeOutcome(outcome: Outcome<CallName>, platform: Platform): Uint8Array {
+export function encodeOutcome(outcome: Outcome<CallName>): Uint8Array {
   const payload = outcome.ok ? outcome.payload : undefined
-  const writer = new JuteWriter(128 + (payload?.length ?? 0), platform)
+  const writer = new JuteWriter(128 + (payload?.length ?? 0))
   writer.writeString(JSON.stringify({ ...outcome, payload: undefined }))
   if (payload !== undefined) writer.writeBuffer(payload)
   return writer.written()
@@ -52,8 +56,8 @@ export function encodeOutcome(outcome: Outcome<CallName>, platform: Platform): U
  * The payload is a copy.
  * @throws JuteError
  */
-export function decodeOutcome(body: Uint8Array, platform: Platform): Outcome<CallName> {
-  const reader = readerOf(body, platform)
+export function decodeOutcome(body: Uint8Array): Outcome<CallName> {
+  const reader = readerOf(body)
   const outcome = readObject(reader)
   const isValid =
     outcome['ok'] === true
@@ -69,8 +73,8 @@ export function malformed(problem: string): JuteError {
   return new JuteError('JUTE_UNKNOWN_TYPE', problem)
 }
 
-function readerOf(body: Uint8Array, platform: Platform): JuteReader {
-  return new JuteReader(body, 0, body.length, { platform, lengthMax: body.length })
+function readerOf(body: Uint8Array): JuteReader {
+  return new JuteReader(body, 0, body.length, { lengthMax: body.length })
 }
 
 function readObject(reader: JuteReader): Record<string, unknown> {

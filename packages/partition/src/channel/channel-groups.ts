@@ -45,7 +45,7 @@ export class ChannelGroups implements Groups {
     { payload, serverId, isUnordered = false }: CallOptions = {},
   ): void {
     const route = serverId === undefined ? this.#route(group) : this.#direct(group, serverId)
-    const body = encodeCall({ name, args, payload }, this.#options.environment.platform)
+    const body = encodeCall({ name, args, payload })
     route.call(body, done, isUnordered)
   }
 

@@ -46,7 +46,7 @@ export class Channel implements LinkListener, LaneCarrier {
     this.#environment = options.environment
     this.#plan = plan
     this.#ended = ended
-    this.#writer = new MessageWriter(options.environment.platform)
+    this.#writer = new MessageWriter()
     this.#search = new ReplicaSearch(options, plan, this)
   }
 
@@ -128,7 +128,7 @@ export class Channel implements LinkListener, LaneCarrier {
     if (message.type === 'position') this.position = message.position
     else if (message.type === 'outcome') {
       const body = message.bytes.subarray(message.start, message.end)
-      const outcome = decodeOutcome(body, this.#environment.platform)
+      const outcome = decodeOutcome(body)
       this.#unorderedIds.delete(id)
       take(this.#callsById, id)?.(outcome)
     } else if (message.type === 'reached')

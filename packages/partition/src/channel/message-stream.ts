@@ -3,7 +3,6 @@ import type { PeerLink } from '@quorate/consensus/engine/peer-link'
 import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { malformed } from './call-codec.ts'
 import { type Message, readMessage, writeMessage } from './messages.ts'
 
@@ -23,8 +22,8 @@ export class MessageWriter {
   #openLane = -1
   #openAt = 0
 
-  constructor(platform: Platform) {
-    this.#out = new JuteWriter(initialBytes, platform)
+  constructor() {
+    this.#out = new JuteWriter(initialBytes)
   }
 
   get gatheredBytes(): number {
@@ -72,9 +71,9 @@ export class MessageReader {
   readonly #partial: JuteWriter
   readonly #handle: (message: Message) => void
 
-  constructor(platform: Platform, handle: (message: Message) => void) {
-    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform, lengthMax: frameBytesMax })
-    this.#partial = new JuteWriter(initialBytes, platform)
+  constructor(handle: (message: Message) => void) {
+    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { lengthMax: frameBytesMax })
+    this.#partial = new JuteWriter(initialBytes)
     this.#handle = handle
   }
 

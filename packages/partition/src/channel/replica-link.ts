@@ -65,8 +65,8 @@ export class ReplicaLink implements PeerLinkListener {
     this.#target = target
     this.#listener = listener
     this.isLocal = target.serverId === environment.serverId
-    this.#reader = new MessageReader(environment.platform, (message) => this.#handle(message))
-    this.#controlWriter = new MessageWriter(environment.platform)
+    this.#reader = new MessageReader((message) => this.#handle(message))
+    this.#controlWriter = new MessageWriter()
     this.#scheduleBeat()
     this.#dialling = dial(target.group, target.serverId, {
       opened: (link) => this.#opened(link),

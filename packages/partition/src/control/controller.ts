@@ -2,6 +2,7 @@
  * Runs the tasks of the root group's leader for one term. It keeps nothing that outlives the term: the next leader continues from the
  * root group's records, and the groups refuse whatever a deposed controller still sends.
  */
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { Balancer } from '../balancer/balancer.ts'
 import { rootGroup } from '../model/records.ts'
 import { Caller } from './caller.ts'
@@ -60,7 +61,7 @@ export class Controller {
 
   #startTasks(): void {
     const parts = this.#parts
-    const { placement, environment, probes } = parts
+    const { placement, probes } = parts
     this.#subscriptions = [
       placement.listen((kind, unit) => {
         if (unit !== undefined) this.#unitChanged(unit)
@@ -69,7 +70,7 @@ export class Controller {
         this.#schedulePoll()
       }),
       placement.tree.observePaths((bytes, start, end) =>
-        this.#placer.pathChanged(environment.platform.utf8Decode(bytes, start, end)),
+        this.#placer.pathChanged(utf8Decode(bytes, start, end)),
       ),
     ]
     for (const unit of placement.units.keys()) this.#unitChanged(unit)

@@ -50,10 +50,7 @@ export class Gateway {
       inFlight: { count: 0, bytes: 0 },
       held: { bytes: 0 },
     }
-    this.#reclaimer = new Reclaimer(
-      () => this.#shared.watchTable.reclaim(),
-      parts.environment.platform,
-    )
+    this.#reclaimer = new Reclaimer(() => this.#shared.watchTable.reclaim())
     this.#host = {
       requestTurnEnd: this.#requestTurnEnd,
       established: (connection) => this.#connectionsBySession.set(connection.sessionId, connection),
@@ -76,8 +73,8 @@ export class Gateway {
   }
 
   get watches(): GatewayWatches {
-    const { watchTable: table, environment } = this.#shared
-    return new GatewayWatches(this.#front, { table, platform: environment.platform })
+    const { watchTable: table } = this.#shared
+    return new GatewayWatches(this.#front, { table })
   }
 
   /** Undefined unless the session is connected to this server. */
@@ -175,7 +172,6 @@ export class Gateway {
           return environment.wallMs()
         }
       })(),
-      platform: environment.platform,
       storedLimits: () => storedLimits?.(),
       accessPolicy: parts.accessPolicy,
       sendEvent: (connection, type, path) => connection.sendWithheldEvent(type, path),

@@ -2,7 +2,6 @@
  * The calls of one channel. Commands go to the leader in order. A query runs once the channel's earlier commands have been answered, so
  * it sees their effects.
  */
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { GroupService } from '@quorate/replica/group/group-service'
 import { decodeCall, encodeOutcome, refused } from '../channel/call-codec.ts'
 import type { CallName, Outcome } from '../model/commands.ts'
@@ -15,7 +14,6 @@ const commandBytesMax = 64 * 1_048_576
 const noLeader = refused('unavailable', 'The group has no leader.')
 
 export interface CallHost {
-  readonly platform: Platform
   /** Undefined while the replica neither serves nor holds its lanes. */
   readonly served: ServedGroup | undefined
   /** The queries that need no term. */
@@ -41,10 +39,9 @@ export class ChannelCalls {
    * @throws JuteError
    */
   take(id: number, body: Uint8Array): void {
-    const { served, queries, platform } = this.#host
-    const call = decodeCall(body, platform)
-    const answer = (outcome: Outcome<CallName>): void =>
-      this.#answer(id, encodeOutcome(outcome, platform))
+    const { served, queries } = this.#host
+    const call = decodeCall(body)
+    const answer = (outcome: Outcome<CallName>): void => this.#answer(id, encodeOutcome(outcome))
     if (this.#openIds.add(id).size > openCountMax || this.#commandBytes > commandBytesMax)
       return answer(refused('busy', 'Too many calls are in flight.'))
     const table = [queries, served?.queries ?? {}].find((each) => hasQuery(each, call.name))
@@ -59,7 +56,7 @@ export class ChannelCalls {
 
   /** Answers a call as if its channel had ended. */
   refuse(id: number): void {
-    this.#send(id, encodeOutcome(noLeader, this.#host.platform))
+    this.#send(id, encodeOutcome(noLeader))
   }
 
   /** The calls in flight would never complete. Their callers repeat them. */
@@ -83,10 +80,7 @@ export class ChannelCalls {
       if (!this.#openIds.has(id)) return
       this.#commandBytes -= length
       const failure = 'The replica cannot write, or its leader is not partitioned.'
-      this.#answer(
-        id,
-        result ?? encodeOutcome(refused('unavailable', failure), this.#host.platform),
-      )
+      this.#answer(id, result ?? encodeOutcome(refused('unavailable', failure)))
       if (this.#waiting === waiting) this.#waiting = undefined
       // This is in the middle of a delivery, and a query may propose a reconfiguration.
       for (const run of waiting) this.#host.later(run)

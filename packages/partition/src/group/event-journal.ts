@@ -86,7 +86,7 @@ export class EventJournal implements Watcher {
 
   constructor(units: ServedUnits, limits: JournalLimits) {
     this.#units = units
-    this.#finder = new UnitFinder(units.patterns, units.platform)
+    this.#finder = new UnitFinder(units.patterns)
     this.#limits = limits
   }
 

@@ -10,7 +10,6 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus/engine/peer-link'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { ServerReplica, type ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import type { GroupMode } from '@quorate/replica/group/group-mode'
 import type { GroupService } from '@quorate/replica/group/group-service'
@@ -77,7 +76,6 @@ export class GroupEndpoint {
 class EndpointCore implements Required<GroupMode>, ChannelHost {
   readonly group: GroupId
   readonly isRoot: boolean
-  readonly platform: Platform
   readonly replica: ServerReplica
   readonly queries: AnyQueries
   queuedBytesTotalMax: number
@@ -101,8 +99,7 @@ class EndpointCore implements Required<GroupMode>, ChannelHost {
     this.#parts = endpoint
     this.group = group
     this.isRoot = group === rootGroup
-    this.platform = options.platform
-    this.#finder = new UnitFinder(endpoint.patterns, options.platform)
+    this.#finder = new UnitFinder(endpoint.patterns)
     this.queuedBytesTotalMax = options.queuedBytesTotalMax
     this.#clock = {
       get nowMs() {
@@ -143,7 +140,7 @@ class EndpointCore implements Required<GroupMode>, ChannelHost {
 
   leadingStarted(leader: GroupLeader): LeaderRules {
     const { group, patterns } = this.#parts
-    return new GroupRules({ group, patterns, platform: this.platform, leader })
+    return new GroupRules({ group, patterns, leader })
   }
 
   serviceStarted(service: GroupService): void {

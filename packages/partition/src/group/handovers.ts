@@ -13,6 +13,7 @@ import { Perms } from '@quorate/protocol/client/acl'
 import { WatcherType } from '@quorate/protocol/client/watch-event'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { ClientConnection } from '@quorate/replica/connection/client-connection'
 import type { GroupService } from '@quorate/replica/group/group-service'
 import type { ReplicaOptions } from '@quorate/replica/replica-options'
@@ -85,14 +86,14 @@ export class Handovers {
   /** See `Lane.mirror`. The gateway may still list a watch that fired without an event before its unit left. */
   mirror({ connection }: ServedLane, { set, removed }: WatchChange): void {
     const { units } = this.#parts
-    const { tree, platform, patterns } = units
+    const { tree, patterns } = units
     for (const { path, kind } of set) {
       const unit = patterns.unitOf(path)
       if (unit === undefined || units.has(unit))
-        addWatch(tree.watches, [platform.utf8Encode(path), kind], connection!)
+        addWatch(tree.watches, [utf8Encode(path), kind], connection!)
     }
     for (const { path: text, kind } of removed) {
-      const path = platform.utf8Encode(text)
+      const path = utf8Encode(text)
       tree.watches.remove(path, 0, path.length, connection!, watcherTypeByKind[kind])
     }
   }
@@ -103,7 +104,7 @@ export class Handovers {
     if (journal.stays.length === 0) return
     for (const text of recursiveWatchPaths(type, reader)) {
       if (!units.patterns.isAboveUnits(text)) continue
-      const path = units.platform.utf8Encode(text)
+      const path = utf8Encode(text)
       const { watches } = units.tree
       if (watches.has(path, 0, path.length, lane.connection!, watcherTypeByKind.recursive)) continue
       for (const stay of journal.stays) {
@@ -121,12 +122,12 @@ export class Handovers {
 
   #adoptUnchanged(lane: ServedLane, handover: Handover): Adoption {
     const { units } = this.#parts
-    const { tree, platform } = units
+    const { tree } = units
     const grant = this.#budget.take(tree, handover)
     if (grant !== 'granted') return grant
     if (!units.has(handover.unit) || !areWatchesUnchanged(tree, handover)) return 'lost'
     for (const { path, kind } of handover.watches)
-      addWatch(tree.watches, [platform.utf8Encode(path), kind], lane.connection!)
+      addWatch(tree.watches, [utf8Encode(path), kind], lane.connection!)
     return 'adopted'
   }
 
@@ -139,9 +140,9 @@ export class Handovers {
 
   #release(lane: ServedLane, unit: string, departure: Departure): void {
     const connection = lane.connection!
-    const { tree, platform } = this.#parts.units
+    const { tree } = this.#parts.units
     if (tree.watches.watchCountOf(connection) === 0) return
-    const top = platform.utf8Encode(unit)
+    const top = utf8Encode(unit)
     const inside: Watch[] = []
     for (const watch of tree.watches.watchesOf(connection))
       if (isWithin(top, watch[0], 0, watch[0].length)) inside.push(watch)
@@ -164,7 +165,7 @@ export class Handovers {
     const inside: Watch[] = []
     const above: Watch[] = []
     for (const { path: text, kind } of handover.watches) {
-      const path = units.platform.utf8Encode(text)
+      const path = utf8Encode(text)
       if (watches.has(path, 0, path.length, connection, watcherTypeByKind[kind])) continue
       if (units.patterns.unitOf(text) === undefined) above.push([path, kind])
       else inside.push([path, kind])
@@ -197,7 +198,7 @@ export class Handovers {
     }))
     const { missed, remaining } = replay(stay.events!, { late, known })
     for (const event of missed) {
-      const path = this.#parts.units.platform.utf8Encode(event.path)
+      const path = utf8Encode(event.path)
       if (this.#mayRead(connection, event)) connection.sendEvent(event, path, 0, path.length)
     }
     if (stay.departure === undefined) return remaining
@@ -227,11 +228,11 @@ export class Handovers {
 
   /** The connection's recursive watches on the ancestors of a unit. */
   #watchesAbove(connection: ClientConnection, unit: string): Watch[] {
-    const { tree, platform } = this.#parts.units
+    const { tree } = this.#parts.units
     const watches: Watch[] = []
     if (tree.watches.watchCountOf(connection) === 0) return watches
     for (let end = 0; end >= 0; end = unit.indexOf('/', end + 1)) {
-      const path = platform.utf8Encode(unit.slice(0, Math.max(1, end)))
+      const path = utf8Encode(unit.slice(0, Math.max(1, end)))
       if (tree.watches.has(path, 0, path.length, connection, WatcherType.persistentRecursive))
         watches.push([path, 'recursive'])
     }
@@ -244,6 +245,6 @@ export class Handovers {
   }
 
   #text(path: Uint8Array): string {
-    return this.#parts.units.platform.utf8Decode(path, 0, path.length)
+    return utf8Decode(path, 0, path.length)
   }
 }

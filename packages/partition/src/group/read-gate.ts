@@ -5,6 +5,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { AddWatchMode } from '@quorate/protocol/client/watch-event'
 import { JuteError } from '@quorate/protocol/jute/jute-error'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { operationOf } from '@quorate/replica/front/operations'
 import { RequestView } from '@quorate/replica/front/request-view'
 import type { ReadRequest } from '@quorate/replica/requests/read-request'
@@ -40,7 +41,7 @@ export function readError(
 function showsPlaceholders(units: ServedUnits, request: ReadRequest): boolean {
   const { type, bytes, pathStart, pathEnd, withStats, withData } = request
   if (type !== OpCode.listRecursive && !withStats && !withData) return false
-  return units.patterns.isAboveUnits(units.platform.utf8Decode(bytes, pathStart, pathEnd) || '/')
+  return units.patterns.isAboveUnits(utf8Decode(bytes, pathStart, pathEnd) || '/')
 }
 
 const noPaths: readonly string[] = []

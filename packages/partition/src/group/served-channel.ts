@@ -75,14 +75,13 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
   #backlog: Backlog | undefined
 
   constructor(host: ChannelHost, link: PeerLink) {
-    const { platform } = host
     this.#host = host
     this.#link = link
-    this.#reader = new MessageReader(platform, (message) => this.#handle(message))
-    this.#writer = new MessageWriter(platform)
+    this.#reader = new MessageReader((message) => this.#handle(message))
+    this.#writer = new MessageWriter()
     this.#calls = new ChannelCalls(host, (id, outcome) => {
       if (this.#sendOutcome(id, outcome)) return
-      this.#sendOutcome(id, encodeOutcome(refused('invalid', 'The result is too long.'), platform))
+      this.#sendOutcome(id, encodeOutcome(refused('invalid', 'The result is too long.')))
     })
   }
 

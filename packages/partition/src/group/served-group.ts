@@ -60,8 +60,7 @@ export class ServedGroup {
   constructor(parts: ServedGroupParts) {
     const { service, options, writes } = parts
     const { tree } = service
-    const { platform } = options
-    const units = new ServedUnits({ ...parts, tree, platform })
+    const units = new ServedUnits({ ...parts, tree })
     this.service = service
     this.#parts = parts
     this.#units = units
@@ -76,7 +75,7 @@ export class ServedGroup {
       lanes: this.lanes,
       journal: this.#journal,
     })
-    const finder = new UnitFinder(parts.patterns, platform)
+    const finder = new UnitFinder(parts.patterns)
     this.#changed = new ChangedUnits(units, {
       later: (run) => parts.later(run),
       position: () => stampedAt(parts.replica.changeJournal!),

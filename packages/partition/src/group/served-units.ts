@@ -1,5 +1,5 @@
 /** Which paths a replica may show, according to its applied control table. */
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
 import { isWithin } from '@quorate/tree/partition/subtree-order'
@@ -21,14 +21,12 @@ export type PathPlace = 'served' | 'unserved' | 'outside'
 export class ServedUnits {
   readonly tree: Tree
   readonly patterns: UnitPatterns
-  readonly platform: Platform
   readonly isRoot: boolean
   #version = 0
 
-  constructor(parts: Pick<ServedUnits, 'tree' | 'patterns' | 'platform' | 'isRoot'>) {
+  constructor(parts: Pick<ServedUnits, 'tree' | 'patterns' | 'isRoot'>) {
     this.tree = parts.tree
     this.patterns = parts.patterns
-    this.platform = parts.platform
     this.isRoot = parts.isRoot
   }
 
@@ -47,10 +45,10 @@ export class ServedUnits {
 
   placeOf(bytes: Uint8Array, start: number, end: number, last: LastUnit): PathPlace {
     if (last.version === this.#version && isWithin(last.bytes, bytes, start, end)) return 'served'
-    const unit = this.patterns.unitOf(this.platform.utf8Decode(bytes, start, end))
+    const unit = this.patterns.unitOf(utf8Decode(bytes, start, end))
     if (unit === undefined) return 'outside'
     if (!this.has(unit)) return 'unserved'
-    last.bytes = this.platform.utf8Encode(unit)
+    last.bytes = utf8Encode(unit)
     last.version = this.#version
     return 'served'
   }

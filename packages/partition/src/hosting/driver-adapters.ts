@@ -16,7 +16,6 @@ export function environmentOf({ driver, options }: ServerReplicaParts): Environm
     wallMs: () => driver.wallMs,
     defer: (run) => yieldToInput(driver, run),
     random: options.random,
-    platform: options.platform,
     report: (report) => driver.report(report),
   }
 }

@@ -1,22 +1,19 @@
 /** Finds the unit of an encoded path. A path in the same unit as the previous one costs one comparison of bytes. */
 import { slash } from '@quorate/protocol/client/path'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
-import { utf8Length, utf8Write } from '@quorate/protocol/platform/utf8'
+import { utf8Decode, utf8Length, utf8Write } from '@quorate/protocol/platform/utf8'
 import type { UnitPatterns } from './unit-patterns.ts'
 
 export class UnitFinder {
   readonly #patterns: UnitPatterns
-  readonly #platform: Platform
   #unit: string | undefined
   /** The bytes of `#unit`. Most replicas see many units, so a change of unit allocates nothing here. */
   readonly #unitBytes = new JuteWriter(0)
   /** Whether the last path was the top node of its unit. */
   isTopNode = false
 
-  constructor(patterns: UnitPatterns, platform: Platform) {
+  constructor(patterns: UnitPatterns) {
     this.#patterns = patterns
-    this.#platform = platform
   }
 
   unitOf(bytes: Uint8Array, start: number, end: number): string | undefined {
@@ -25,7 +22,7 @@ export class UnitFinder {
     const isAtBoundary = this.isTopNode || (unitEnd < end && bytes[unitEnd] === slash)
     if (this.#unit !== undefined && isAtBoundary && this.#startsWithUnit(bytes, start))
       return this.#unit
-    const path = this.#platform.utf8Decode(bytes, start, end)
+    const path = utf8Decode(bytes, start, end)
     const unit = this.#patterns.unitOf(path)
     this.isTopNode = unit === path
     if (unit !== undefined) {

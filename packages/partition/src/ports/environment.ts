@@ -1,7 +1,6 @@
 /** Time and logging, from the server or the simulator. */
 import type { Clock } from '@quorate/consensus/engine/peer-link'
 import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { ReplicaReport } from '@quorate/replica/driver-port'
 
 export interface Environment {
@@ -13,6 +12,5 @@ export interface Environment {
   defer(run: () => void): void
   /** A number in [0, 1). */
   random(): number
-  readonly platform: Platform
   report(report: ReplicaReport<LogCode>): void
 }

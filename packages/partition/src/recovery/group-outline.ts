@@ -6,7 +6,7 @@ import type { Acl } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { decode, encode } from '@quorate/protocol/jute/codec'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { PageReader } from '@quorate/protocol/txn/partition-txn'
 import { txn, txnType } from '@quorate/protocol/txn/txn-records'
 import { formatSessionId, type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
@@ -23,14 +23,12 @@ const ownerAt = 44
 /** Load a snapshot into it, and then pass it the transactions that follow. */
 export class GroupOutline implements TreeLoader {
   readonly patterns: UnitPatterns
-  readonly #platform: Platform
   readonly #owners = new Set<SessionId>()
   #tree: Tree
   #loader: TreeLoader
 
-  constructor(patterns: UnitPatterns, platform: Platform) {
+  constructor(patterns: UnitPatterns) {
     this.patterns = patterns
-    this.#platform = platform
     this.#tree = this.#newTree()
     this.#loader = this.#tree.loader()
   }
@@ -105,7 +103,7 @@ export class GroupOutline implements TreeLoader {
   }
 
   #keeps(bytes: Uint8Array): boolean {
-    const path = this.#platform.utf8Decode(bytes, 0, bytes.length) || '/'
+    const path = utf8Decode(bytes, 0, bytes.length) || '/'
     const { patterns } = this
     return (
       patterns.unitOf(path) === path ||
@@ -115,6 +113,6 @@ export class GroupOutline implements TreeLoader {
   }
 
   #newTree(): Tree {
-    return new Tree({ platform: this.#platform, extendedTypesEnabled: true })
+    return new Tree({ extendedTypesEnabled: true })
   }
 }

@@ -11,7 +11,6 @@ import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { PartitionTxn } from '@quorate/protocol/txn/partition-txn'
 import { type Txn, txn as txnCodec } from '@quorate/protocol/txn/txn-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
@@ -26,7 +25,6 @@ import { logGap } from './restore-errors.ts'
 
 export interface GroupReplayParts {
   readonly disk: Disk
-  readonly platform: Platform
   readonly tree: Tree
   readonly patterns: UnitPatterns
   readonly plan: GroupPlan
@@ -72,16 +70,13 @@ export class GroupReplay {
 
   /** @throws BackupError BACKUP_LOG_GAP */
   *run(): Generator<undefined, void, undefined> {
-    const { disk, platform, plan, tree } = this.#parts
+    const { disk, plan, tree } = this.#parts
     const last = plan.imports.reduce((max, { sealedAt }) => Math.max(max, sealedAt), plan.stop)
-    const log = new TxnLogReader({ disk, platform, directory: plan.span.folder, after: this.#zxid })
+    const log = new TxnLogReader({ disk, directory: plan.span.folder, after: this.#zxid })
     try {
       for (let read = 1; this.#zxid < Math.min(last, plan.span.last) && log.next(); read++) {
         const bytes = log.bytes.subarray(log.start, log.end)
-        yield* this.#take(
-          txnCodec.decode(new JuteReader(bytes, 0, bytes.length, { platform })),
-          bytes,
-        )
+        yield* this.#take(txnCodec.decode(new JuteReader(bytes, 0, bytes.length)), bytes)
         if (read % txnsPerStep === 0 || tree.storage?.isFlushDue === true) yield
       }
       if (this.#zxid < Math.min(last, plan.span.last)) throw this.#gap('the files have changed')

@@ -4,7 +4,7 @@ import { type Acl, aclList, openAcl } from '@quorate/protocol/client/acl'
 import { statPersistedLength } from '@quorate/protocol/client/stat'
 import { readLong } from '@quorate/protocol/jute/bytes'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { readSessionId } from '@quorate/protocol/txn/zxid'
 import { SnapshotCheck } from '@quorate/tree/snapshot/snapshot-check'
 import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
@@ -23,17 +23,16 @@ export class SnapshotControl {
   readonly valuesByKey: Map<string, unknown> = new Map()
 
   /** Returns a loader that fills this table, and passes everything else on to `target`. */
-  divert(target: TreeLoader, platform: Platform): TreeLoader {
+  divert(target: TreeLoader): TreeLoader {
     return {
       addSession: (id, timeoutMs) => target.addSession(id, timeoutMs),
       addAcl: (id, acl) => target.addAcl(id, acl),
       addNode: (...node) => {
         const [bytes, pathStart, pathEnd, dataStart, dataEnd, , statAt] = node
         // A node that a client has created has a czxid.
-        const path =
-          readLong(bytes, statAt) === 0 ? platform.utf8Decode(bytes, pathStart, pathEnd) : ''
+        const path = readLong(bytes, statAt) === 0 ? utf8Decode(bytes, pathStart, pathEnd) : ''
         if (!`${path}/`.startsWith(`${controlPath}/`)) return target.addNode(...node)
-        const value: unknown = JSON.parse(platform.utf8Decode(bytes, dataStart, dataEnd))
+        const value: unknown = JSON.parse(utf8Decode(bytes, dataStart, dataEnd))
         if (path === controlPath) this.zxidOffset = Number(value)
         else this.valuesByKey.set(decodeURIComponent(path.slice(controlPath.length + 1)), value)
       },
@@ -58,18 +57,17 @@ export function* importUnits(
   tree: Tree,
   unitOf: (path: string) => string | undefined,
 ): Generator<unknown, GroupSnapshot, undefined> {
-  const { platform } = source
   const merger = tree.merger()
-  const check = new SnapshotCheck(platform, 0)
+  const check = new SnapshotCheck(0)
   const aclsById = new Map<number, readonly Acl[]>([[openAclId, openAcl]])
-  const page = new JuteWriter(4_096, platform)
+  const page = new JuteWriter(4_096)
   const importer: TreeLoader = {
     addSession() {},
     addAcl: (id, acl) => void aclsById.set(id, acl),
     addNode: (...node) => {
       check.addNode(...node)
       const [bytes, pathStart, pathEnd, dataStart, dataEnd, aclId, statAt] = node
-      const unit = unitOf(platform.utf8Decode(bytes, pathStart, pathEnd))
+      const unit = unitOf(utf8Decode(bytes, pathStart, pathEnd))
       if (unit === undefined) return
       const acl = aclsById.get(aclId)
       if (acl === undefined) throw new Error(`a node of ${unit} has the unknown ACL ${aclId}`)
@@ -85,11 +83,7 @@ export function* importUnits(
     finish() {},
   }
   const control = new SnapshotControl()
-  const { zxid, newestChangeMs } = yield* readBackup(
-    source,
-    control.divert(importer, platform),
-    check,
-  )
+  const { zxid, newestChangeMs } = yield* readBackup(source, control.divert(importer), check)
   const point = { zxid, zxidOffset: control.zxidOffset ?? 0, digest: check.digest }
   return { point, control, newestChangeMs }
 }

@@ -2,7 +2,6 @@
 import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { partitionTxn, type PartitionTxn } from '@quorate/protocol/txn/partition-txn'
 import { txnHeader } from '@quorate/protocol/txn/txn-records'
 import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
@@ -60,7 +59,6 @@ export interface ZxidBounds {
 
 export interface SpanOptions {
   readonly bounds?: ZxidBounds | undefined
-  readonly platform: Platform
   /** Infinity if all transactions are wanted. */
   readonly toTimeMs: number
   /** Formats milliseconds since 1970 as `--to-time` reads them. */
@@ -92,12 +90,12 @@ export class LogSpan {
   readonly #reader: JuteReader
   #zxidOffset = 0
 
-  constructor(folder: string, { platform, toTimeMs, bounds, formatTime }: SpanOptions) {
+  constructor(folder: string, { toTimeMs, bounds, formatTime }: SpanOptions) {
     this.formatTime = formatTime
     this.folder = folder
     this.#toTimeMs = toTimeMs
     this.#bounds = bounds ?? { min: 0, max: Infinity }
-    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform })
+    this.#reader = new JuteReader(new Uint8Array(0), 0, 0)
   }
 
   /** The log of a group that has had no transaction since `zxid`. */

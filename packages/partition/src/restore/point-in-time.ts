@@ -148,10 +148,10 @@ export class PointInTime {
   }
 
   *#read(options: Parameters<PointInTime['read']>[0]): ReturnType<PointInTime['read']> {
-    const { read = readSnapshotInSlices, platform } = this.#options
-    const loader = this.#control.divert(options.loader, platform)
+    const { read = readSnapshotInSlices } = this.#options
+    const loader = this.#control.divert(options.loader)
     const sections = yield* read({ ...options, loader })
-    this.#cut = sections.cut && decodeCutRecord(sections.cut, platform)
+    this.#cut = sections.cut && decodeCutRecord(sections.cut)
     return sections
   }
 

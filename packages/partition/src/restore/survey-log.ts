@@ -7,11 +7,10 @@ import { JuteError } from '@quorate/protocol/jute/jute-error'
 import { isRecoveredBetween, LogSpan, type SpanOptions } from './log-span.ts'
 
 export function surveyLog(disk: Disk, folder: string, options: SpanOptions): LogSpan[] {
-  const { platform } = options
   const spans: LogSpan[] = []
   for (const file of listLogs(disk, folder)) {
     if (file.zxid <= (spans.at(-1)?.last ?? -1)) continue
-    const reader = new TxnLogReader({ disk, platform, directory: folder, after: file.zxid - 1 })
+    const reader = new TxnLogReader({ disk, directory: folder, after: file.zxid - 1 })
     let span: LogSpan | undefined
     try {
       while (reader.next()) {

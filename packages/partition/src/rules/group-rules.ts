@@ -9,6 +9,7 @@ import { JuteError } from '@quorate/protocol/jute/jute-error'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { LaneClaim, LeaderRules, PrepareTxn } from '@quorate/replica/group/leader-rules'
 import { unlessMalformed } from '@quorate/replica/malformed-record'
@@ -62,7 +63,7 @@ export class GroupRules implements LeaderRules {
   }
 
   command(body: Uint8Array): PrepareTxn {
-    const call = unlessMalformed(() => decodeCall(body, this.#term.platform))
+    const call = unlessMalformed(() => decodeCall(body))
     return this.decide(call ?? { name: '', args: undefined })
   }
 
@@ -108,11 +109,8 @@ export class GroupRules implements LeaderRules {
   }
 
   mayClean(path: Uint8Array): boolean {
-    const { pause, platform } = this.#term
-    return (
-      pause.current === undefined &&
-      this.#gate.isWritable(platform.utf8Decode(path, 0, path.length))
-    )
+    const { pause } = this.#term
+    return pause.current === undefined && this.#gate.isWritable(utf8Decode(path, 0, path.length))
   }
 
   applied(): void {

@@ -8,6 +8,7 @@
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { LaneClaim } from '@quorate/replica/group/leader-rules'
 import { RequestCheck } from '@quorate/tree/prepare/request-check'
@@ -47,7 +48,7 @@ export class WriteGate {
   constructor(term: TermState) {
     this.#term = term
     this.#isRoot = term.group === rootGroup
-    this.#finder = new UnitFinder(term.patterns, term.platform)
+    this.#finder = new UnitFinder(term.patterns)
   }
 
   /** @throws JuteError when the bytes are no such request */
@@ -163,7 +164,7 @@ export class WriteGate {
 
   #path(): string {
     const { bytes, pathStart, pathEnd } = this.#request
-    return this.#term.platform.utf8Decode(bytes, pathStart, pathEnd)
+    return utf8Decode(bytes, pathStart, pathEnd)
   }
 }
 

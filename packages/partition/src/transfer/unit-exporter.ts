@@ -7,8 +7,8 @@
  *    and stamped the parent with its own zxid.
  */
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import { parentOf } from '@quorate/protocol/client/path-relations'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { SubtreeScan } from '@quorate/tree/partition/subtree-scan'
 import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
@@ -25,21 +25,15 @@ const defaultLimits: ExportLimits = { pageBytesMax: 256 * 1_024, dirtyCountMax: 
 export class UnitExporter {
   readonly #tree: Tree
   readonly #unit: string
-  readonly #platform: Platform
   readonly #limits: ExportLimits
   readonly #scan: SubtreeScan
   readonly #dirty = new Set<string>()
   #isLost = false
 
   /** The caller closes it, at the latest when the replica's tree is replaced. */
-  constructor(
-    tree: Tree,
-    unit: string,
-    options: Partial<ExportLimits> & { readonly platform?: Platform } = {},
-  ) {
+  constructor(tree: Tree, unit: string, options: Partial<ExportLimits> = {}) {
     this.#tree = tree
     this.#unit = unit
-    this.#platform = options.platform ?? purePlatform
     this.#limits = { ...defaultLimits, ...options }
     this.#scan = tree.scanSubtree(unit, (path) => {
       if (this.#dirty.add(path).size > this.#limits.dirtyCountMax) this.close()
@@ -72,7 +66,7 @@ export class UnitExporter {
 
   /** Empty if there is nothing to send. Every page has to be imported, once or repeatedly, before the next one. */
   nextPage(): Uint8Array {
-    const page = new JuteWriter(4_096, this.#platform)
+    const page = new JuteWriter(4_096)
     if (this.#isLost) return page.written()
     this.#scan.advance((node) => this.#fits(page, () => this.#scan.writeEntry(node, page)))
     if (this.isWalked) for (const path of this.#dirty) if (!this.#writeDirty(path, page)) break
@@ -87,7 +81,7 @@ export class UnitExporter {
 
   /** Returns false if the page is full. */
   #writeDirty(path: string, page: JuteWriter): boolean {
-    const bytes = this.#platform.utf8Encode(path)
+    const bytes = utf8Encode(path)
     if (this.#tree.znodes.find(bytes, 0, bytes.length) === absent) {
       const isWritten = this.#fits(page, () => {
         page.writeBoolean(false)
@@ -105,7 +99,7 @@ export class UnitExporter {
   }
 
   #writeExisting(path: string, page: JuteWriter): boolean {
-    const bytes = this.#platform.utf8Encode(path)
+    const bytes = utf8Encode(path)
     const node = this.#tree.znodes.find(bytes, 0, bytes.length)
     return this.#fits(page, () => this.#scan.writeEntry(node, page)) && this.#dirty.delete(path)
   }

@@ -11,7 +11,6 @@ import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { statPersistedLength } from '@quorate/protocol/client/stat'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { Tree } from '@quorate/tree/tree'
 import { ImageQueries, imageLeaseMs } from '../../src/backup/image-queries.ts'
@@ -42,7 +41,7 @@ class Ensemble {
     return new ImageQueries({ tree, openImage }, this.clock)
   })
   readonly parts: BackupParts = {
-    environment: { serverId: 1, clock: this.clock, random: () => 0.5, platform: purePlatform },
+    environment: { serverId: 1, clock: this.clock, random: () => 0.5 },
     placement: {
       layout: { version: 1, patterns: ['/t/*'], nextGroupId: 3 },
       groups: [],
@@ -102,7 +101,7 @@ function ensembleInMidMove(): { ensemble: Ensemble; expected: Map<string, unknow
 }
 
 function load(reader: JuteReader, zxid: number): Tree {
-  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   const loader = tree.loader()
   for (let left = reader.readInt(); left > 0; left--)
     loader.addSession(reader.readSessionId(), reader.readInt())

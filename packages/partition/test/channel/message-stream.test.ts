@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerLink } from '@quorate/consensus/engine/peer-link'
 import { JuteError } from '@quorate/protocol/jute/jute-error'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import * as fc from 'fast-check'
 import { decodeCall, decodeOutcome } from '../../src/channel/call-codec.ts'
 import { MessageReader, MessageWriter } from '../../src/channel/message-stream.ts'
@@ -65,7 +64,7 @@ const messages = fc.array(
 ) as fc.Arbitrary<Message[]>
 
 function written(write: (writer: MessageWriter) => void): Uint8Array {
-  const writer = new MessageWriter(purePlatform)
+  const writer = new MessageWriter()
   let stream = new Uint8Array(0)
   write(writer)
   const link: Pick<PeerLink, 'write'> = {
@@ -77,7 +76,7 @@ function written(write: (writer: MessageWriter) => void): Uint8Array {
 
 function read(stream: Uint8Array, chunkBytes: number): Message[] {
   const all: Message[] = []
-  const reader = new MessageReader(purePlatform, (message) => {
+  const reader = new MessageReader((message) => {
     if ('bytes' in message) {
       const bytes = message.bytes.slice(message.start, message.end)
       all.push({ ...message, bytes, start: 0, end: bytes.length })
@@ -105,8 +104,8 @@ test('damaged bytes are either read or refused with a JuteError', () => {
       stream[at % stream.length] = value
       for (const decode of [
         () => read(stream, 64),
-        () => decodeCall(stream, purePlatform),
-        () => decodeOutcome(stream, purePlatform),
+        () => decodeCall(stream),
+        () => decodeOutcome(stream),
       ])
         try {
           decode()

@@ -18,7 +18,7 @@ import { type MultiOp, multiRequest, multiResponse } from '@quorate/protocol/cli
 import { OpCode, Xid } from '@quorate/protocol/client/op-code'
 import { concatBytes } from '@quorate/protocol/jute/bytes'
 import { encode, int, string } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import { UnitFinder } from '../../src/model/unit-finder.ts'
 import { LaneError } from '../../src/model/commands.ts'
@@ -89,9 +89,9 @@ test('the unit of a path does not depend on the paths before it', () => {
   const patterns = new UnitPatterns(['/t/*', '/é*/x'])
   const path = fc.array(fc.constantFrom('/', '/t', '/t/a', '/é', '/x', 'a', 'é'), { maxLength: 4 })
   const property = fc.property(fc.array(path), (paths) => {
-    const finder = new UnitFinder(patterns, purePlatform)
+    const finder = new UnitFinder(patterns)
     for (const text of paths.map((parts) => parts.join(''))) {
-      const bytes = purePlatform.utf8Encode(`..${text}/`)
+      const bytes = utf8Encode(`..${text}/`)
       assert.equal(finder.unitOf(bytes, 2, bytes.length - 1), patterns.unitOf(text))
       assert.equal(finder.isTopNode, patterns.unitOf(text) === text)
     }

@@ -8,7 +8,6 @@ import { GroupEndpoint, type GroupEndpointParts } from '../../src/group/group-en
 import type { CallName, Calls, Outcome } from '../../src/model/commands.ts'
 import type { GroupRecord } from '../../src/model/records.ts'
 import { UnitPatterns } from '../../src/model/unit-patterns.ts'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import { replicaDefaults, type ReplicaOptions } from '@quorate/replica/replica-options'
 import { VirtualEnvironment } from '../virtual-environment.ts'
@@ -84,7 +83,7 @@ export class GroupWorld extends VirtualEnvironment {
           disk,
           dataDirectory: '/data',
           logDirectory: '/data',
-          treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
+          treeOptions: { extendedTypesEnabled: true },
           logOptions: { preallocateBytes: 0 },
         },
       },

@@ -3,7 +3,6 @@ import { describe, it } from 'node:test'
 import { readAcl } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { decode, encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
 import { absent } from '@quorate/tree/store/node-store'
@@ -30,7 +29,7 @@ function lengthsOf({ groups }: MovingUnit): number[] {
 }
 
 function survivorOf(log: readonly Uint8Array[], hasLostMajority: boolean): SurvivingGroup {
-  const outline = new GroupOutline(patterns, purePlatform)
+  const outline = new GroupOutline(patterns)
   emptyTree(outline.tree)
   for (const bytes of log) outline.transaction(bytes)
   const lastZxid = log.length === 0 ? 0 : decode(txn, log.at(-1)!).header.zxid
@@ -51,7 +50,7 @@ function recoverLogs(logByGroup: ReadonlyMap<GroupId, Uint8Array[]>, lost: reado
       const header = { clientId: 0n as SessionId, cxid: 0, time: 0, type: body.type }
       return encode(txn, { header: { ...header, zxid: nextZxid + i }, body, digest: undefined })
     })
-    const tree = emptyTree(new Tree({ platform: purePlatform, extendedTypesEnabled: true }))
+    const tree = emptyTree(new Tree({ extendedTypesEnabled: true }))
     logs.set(id, [...logByGroup.get(id)!, ...repairs])
     for (const bytes of logs.get(id)!) tree.apply(bytes, 0, bytes.length)
     trees.set(id, tree)

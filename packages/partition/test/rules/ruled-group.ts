@@ -4,7 +4,6 @@ import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { type SessionId, sessionIdLow } from '@quorate/protocol/txn/zxid'
 import type { GroupLeader, LaneClaim, PrepareTxn } from '@quorate/replica/group/leader-rules'
 import type { CommandName, Commands, Outcome } from '../../src/model/commands.ts'
@@ -34,7 +33,7 @@ export class RuledGroup extends GroupTree {
       propose: (prepare) => this.submit(prepare),
       closeSession: (id) => this.end(id),
     }
-    this.rules = new GroupRules({ group, patterns, platform: purePlatform, leader })
+    this.rules = new GroupRules({ group, patterns, leader })
   }
 
   open(...sessions: readonly number[]): this {

@@ -3,7 +3,6 @@ import { test } from 'node:test'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { absent } from '@quorate/tree/store/node-store'
@@ -85,7 +84,6 @@ test('a dry run gives the error of a write and changes nothing', () => {
 test('a tree that refuses partitions throws at a partition transaction', () => {
   const [bytes] = new GroupTree().change({}).log
   const tree = new Tree({
-    platform: purePlatform,
     extendedTypesEnabled: true,
     refusesPartitions: true,
   })

@@ -11,7 +11,6 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { type Codec, encode } from '@quorate/protocol/jute/codec'
 import { juteMaxBufferDefault, JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { superIdentity } from '@quorate/tree/acl/identity'
 import type { PartitionChange } from '@quorate/tree/partition/partition-change'
@@ -136,7 +135,6 @@ export class GroupTree {
 
   #open(): Tree {
     return new Tree({
-      platform: purePlatform,
       extendedTypesEnabled: true,
       digestMismatched: (mismatch) => assert.fail(`digest mismatch ${JSON.stringify(mismatch)}`),
       storage: this.#store && { store: this.#store, cacheBytes: 1_024 },

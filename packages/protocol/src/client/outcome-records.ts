@@ -1,6 +1,6 @@
 /** The request and response of {@link OpCode.outcomes}, which looks up the outcomes of writes whose replies were lost. */
 import { buffer, type Codec, int, record, sessionId, vector, zxid } from '../jute/codec.ts'
-import { sha1 } from '../platform/checksums.ts'
+import { sha1 } from '@noble/hashes/legacy.js'
 import { utf8Encode } from '../platform/utf8.ts'
 import type { SessionId, Zxid } from '../txn/zxid.ts'
 

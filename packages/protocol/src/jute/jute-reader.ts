@@ -4,16 +4,15 @@
  * A reader can be reused for another span ({@link JuteReader.reset}), so the request path does not allocate one per frame. Every method
  * throws a JuteError instead of reading past the end.
  */
+import { utf8Decode } from '../platform/utf8.ts'
 import { readInt32, readUint32 } from './bytes.ts'
 import { JuteError } from './jute-error.ts'
-import { type Platform, purePlatform } from '../platform/platform.ts'
 import { type SessionId, sessionIdOf } from '../txn/zxid.ts'
 
 /** Apache ZooKeeper's default for `jute.maxbuffer`. */
 export const juteMaxBufferDefault = 0xfffff
 
 export interface JuteReaderOptions {
-  readonly platform?: Platform
   /** The maximum length of a string or buffer in bytes. By default, only the available bytes limit it. */
   readonly lengthMax?: number
 }
@@ -22,7 +21,6 @@ export class JuteReader {
   bytes: Uint8Array
   position: number
   end: number
-  readonly #platform: Platform
   readonly #lengthMax: number
 
   constructor(
@@ -34,7 +32,6 @@ export class JuteReader {
     this.bytes = bytes
     this.position = start
     this.end = end
-    this.#platform = options.platform ?? purePlatform
     this.#lengthMax = options.lengthMax ?? 0x7fff_ffff
   }
 
@@ -115,9 +112,7 @@ export class JuteReader {
 
   readString(): string | null {
     const length = this.skipBuffer()
-    return length < 0
-      ? null
-      : this.#platform.utf8Decode(this.bytes, this.position - length, this.position)
+    return length < 0 ? null : utf8Decode(this.bytes, this.position - length, this.position)
   }
 
   /** Reads the count of a vector, where −1 means null. The count has no upper limit: the available bytes bound the elements. */

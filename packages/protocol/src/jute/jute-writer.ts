@@ -1,10 +1,10 @@
 /** Writes Jute fields one after the other into a buffer that grows. */
+import { copyBytes } from '../platform/copy-bytes.ts'
 import { highHalf, lowHalf, writeInt32 } from './bytes.ts'
-import { type Platform, purePlatform } from '../platform/platform.ts'
-import { utf8Length, utf8Write } from '../platform/utf8.ts'
+import { utf8Encode, utf8Length, utf8Write } from '../platform/utf8.ts'
 import { type SessionId, sessionIdHigh, sessionIdLow } from '../txn/zxid.ts'
 
-/** Strings of up to this many code units are encoded in place. For longer ones, the platform's encoder plus a copy is faster. */
+/** Strings of up to this many code units are encoded in place. Longer ones are encoded once and copied, which saves a pass for their length. */
 const directTextLengthMax = 64
 
 /** Supplies larger buffers to a writer, and takes back the ones that it has outgrown. */
@@ -17,12 +17,10 @@ export interface BufferPool {
 export class JuteWriter {
   bytes: Uint8Array
   position = 0
-  readonly #platform: Platform
   readonly #pool: BufferPool | undefined
 
-  constructor(capacity = 256, platform: Platform = purePlatform, pool?: BufferPool) {
+  constructor(capacity = 256, pool?: BufferPool) {
     this.bytes = new Uint8Array(capacity)
-    this.#platform = platform
     this.#pool = pool
   }
 
@@ -89,13 +87,12 @@ export class JuteWriter {
   /** Bytes as they are, without a length. */
   writeBytes(source: Uint8Array, start = 0, end: number = source.length): void {
     const at = this.#grow(end - start)
-    this.#platform.copy(source, start, end, this.bytes, at)
+    copyBytes(source, start, end, this.bytes, at)
   }
 
   writeString(value: string | null): void {
     if (value === null) return this.writeInt(-1)
-    if (value.length > directTextLengthMax)
-      return this.writeBuffer(this.#platform.utf8Encode(value))
+    if (value.length > directTextLengthMax) return this.writeBuffer(utf8Encode(value))
     const length = utf8Length(value)
     this.writeInt(length)
     const at = this.#grow(length)

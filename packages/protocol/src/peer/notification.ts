@@ -8,11 +8,11 @@
  * the servers that send it (3.4) count votes in the old way.
  */
 import { readInt32, readUint32 } from '../jute/bytes.ts'
+import { utf8Decode } from '../platform/utf8.ts'
 import { lineageField, readCapabilities, writeCapabilities } from './capability-trailer.ts'
 import type { Lineage } from './lineage.ts'
 import type { ElectionRefusal, ElectionRefusalCode } from './election-refusal.ts'
 import { JuteWriter } from '../jute/jute-writer.ts'
-import { type Platform, purePlatform } from '../platform/platform.ts'
 import { epochOf, type Zxid } from '../txn/zxid.ts'
 
 /** The sender's state, as encoded on the wire. */
@@ -66,7 +66,6 @@ export function decodeNotification(
   bytes: Uint8Array,
   start: number,
   end: number,
-  platform: Platform = purePlatform,
 ): Notification | ElectionRefusal {
   const length = end - start
   const hasPeerEpoch = length !== lengthOldest
@@ -108,9 +107,7 @@ export function decodeNotification(
   }
   const configAt = start + 44
   const config =
-    version >= versionWithConfig
-      ? platform.utf8Decode(bytes, configAt, configAt + configLength)
-      : undefined
+    version >= versionWithConfig ? utf8Decode(bytes, configAt, configAt + configLength) : undefined
   const capabilities = readCapabilities({ bytes, end }, configAt + configLength)
   const lineage = lineageField({ bytes, end }, configAt + configLength)
   return { ...vote, config, ...(capabilities !== undefined && { capabilities }), ...lineage }

@@ -14,7 +14,6 @@ import { readInt32, spanEquals } from '../jute/bytes.ts'
 import { GatherBuffer } from '../jute/gather-buffer.ts'
 import { JuteError } from '../jute/jute-error.ts'
 import { JuteReader } from '../jute/jute-reader.ts'
-import { type Platform, purePlatform } from '../platform/platform.ts'
 import type { Zxid } from '../txn/zxid.ts'
 
 /** Type, zxid, the length of the data and the count of the authinfo. */
@@ -28,10 +27,6 @@ export interface QuorumPacketLimits {
   readonly dataLengthMax?: number
   /** Most identities in one packet; default 1024. */
   readonly authinfoCountMax?: number
-}
-
-export interface QuorumPacketSplitterOptions extends QuorumPacketLimits {
-  readonly platform?: Platform
 }
 
 /**
@@ -55,11 +50,10 @@ export class QuorumPacketSplitter {
   #lastAuthinfo: readonly Id[] = []
   #lastAuthinfoBytes = new Uint8Array(0)
 
-  constructor(options: QuorumPacketSplitterOptions = {}) {
+  constructor(options: QuorumPacketLimits = {}) {
     this.limit(options)
     // The reader needs no limit, because every length is checked before it gets there.
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, {
-      platform: options.platform ?? purePlatform,
       lengthMax: 0x7fff_ffff,
     })
   }

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
-import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import zlib from 'node:zlib'
 import { digestId } from '../../src/client/digest-auth.ts'
-import { base64Encode } from '../../src/platform/base64.ts'
-import { adler32, crc32, crc32OfWords, sha1 } from '../../src/platform/checksums.ts'
+import { adler32 } from '../../src/platform/adler32.ts'
+import { crc32 } from '../../src/platform/crc32.ts'
+import { crc32OfWords } from '../../src/platform/short-crc32.ts'
 import * as fc from 'fast-check'
 
-/** Lengths around the block sizes of the three algorithms are drawn more often than others. */
+/** Lengths around the block sizes and thresholds of the algorithms are drawn more often than others. */
 const anyBytes = fc.oneof(
   fc.uint8Array({ maxLength: 300 }),
   fc
-    .tuple(fc.constantFrom(55, 56, 63, 64, 65, 3_799, 3_800, 3_801, 7_600, 9_000), fc.nat(255))
+    .tuple(fc.constantFrom(63, 64, 65, 255, 256, 3_799, 3_800, 3_801, 7_600, 9_000), fc.nat(255))
     .map(([length, byte]) => new Uint8Array(length).fill(byte)),
 )
 
@@ -73,22 +73,6 @@ function continued(start: number, data: Uint8Array): number {
   }
   return b * 65_536 + a
 }
-
-test('SHA-1 is that of the platform', () => {
-  fc.assert(
-    fc.property(anyBytes, (data) => {
-      assert.deepEqual(sha1(data), new Uint8Array(createHash('sha1').update(data).digest()))
-    }),
-  )
-})
-
-test('Base64 is that of the platform', () => {
-  fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 50 }), (data) => {
-      assert.equal(base64Encode(data), Buffer.from(data).toString('base64'))
-    }),
-  )
-})
 
 test('the id of the digest scheme is the one that Apache ZooKeeper computed', () => {
   assert.equal(digestId('bob:secret'), 'bob:fyVmFCwVbTJYrznoSu1koqYEYF0=')

@@ -33,21 +33,21 @@ const nearUtf8 = fc
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
-test('encoding is the platform’s, and its length is known beforehand', () => {
+test('encoding is the standard one, and its length is known beforehand', () => {
   fc.assert(
     fc.property(fc.oneof(text, readable), fc.nat(3), (value, gap) => {
       const expected = new TextEncoder().encode(value)
       assert.deepEqual(utf8Encode(value), expected)
       assert.equal(utf8Length(value), expected.length)
       const target = new Uint8Array(gap + expected.length)
-      assert.equal(utf8Write(value, target, gap), target.length)
+      utf8Write(value, target, gap)
       assert.deepEqual(target.subarray(gap), expected)
     }),
     { numRuns: 500 },
   )
 })
 
-test('decoding is the platform’s for any bytes, however malformed, and for a part of them', () => {
+test('decoding is the standard one for any bytes, however malformed, and for a part of them', () => {
   fc.assert(
     fc.property(nearUtf8, fc.nat(4), fc.nat(4), (bytes, head, tail) => {
       assert.equal(utf8Decode(bytes), decoder.decode(bytes))

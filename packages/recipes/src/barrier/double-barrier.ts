@@ -12,6 +12,7 @@
  */
 import type { CallOptions, Change } from '@quorate/client/core'
 import { childPath } from '@quorate/client/nodes/subtree'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { ensureNode } from '../foundation/container.ts'
 import { untilDeleted } from '../foundation/deletion-watches.ts'
@@ -173,7 +174,7 @@ export class DoubleBarrier {
 
   #memberNode(): Parameters<typeof OwnNode.create>[1] {
     const { id } = this.#options
-    const value = id === undefined ? undefined : this.#client.world.platform.utf8Encode(id)
+    const value = id === undefined ? undefined : utf8Encode(id)
     return { parent: this.path, name: '', prefixOf: bareUuid, value, mode: { ephemeral: true } }
   }
 

@@ -55,7 +55,7 @@ export function cache<C extends CodecChoice = 'utf8'>(
   options: CacheOptions<C> = {},
 ): Cache<ValueOf<C>> {
   const client = bytesClient(zk)
-  const codec = valueCodecOf(options.codec ?? 'utf8', client.world.platform)
+  const codec = valueCodecOf(options.codec ?? 'utf8')
   return new Cache(client, path, {
     codec: codec as ValueCodec<ValueOf<C>>,
     scope: options.scope ?? 'tree',

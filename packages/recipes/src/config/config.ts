@@ -93,7 +93,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     this.path = path
     this.#zk = zk
     this.#options = options
-    this.#codec = valueCodecOf(options.schema, zk.world.platform) as ValueCodec<V>
+    this.#codec = valueCodecOf(options.schema) as ValueCodec<V>
     this.#cache = cache(zk, path, { scope: 'node', codec: this.#codec })
     this.#following = this.#follow()
     // A cache reports no change for a node that is missing from the start. `problem` and `ready` report a failure.

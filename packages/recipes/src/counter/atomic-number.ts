@@ -44,8 +44,7 @@ export function counter(
   path: string,
   options: CounterOptions = {},
 ): AtomicNumber {
-  const { platform } = bytesClient(zk).world
-  const text = valueCodecOf('utf8', platform) as ValueCodec<string>
+  const text = valueCodecOf('utf8') as ValueCodec<string>
   return atomicNumber(zk, path, textNumberCodec(text), options)
 }
 

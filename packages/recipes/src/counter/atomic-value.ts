@@ -50,7 +50,7 @@ export function atomicValue<C extends CodecChoice>(
   }: { readonly codec: C; readonly initial: ValueOf<C> } & AtomicOptions,
 ): AtomicValue<ValueOf<C>> {
   const client = bytesClient(zk)
-  const values = valueCodecOf(codec, client.world.platform) as ValueCodec<ValueOf<C>>
+  const values = valueCodecOf(codec) as ValueCodec<ValueOf<C>>
   return new AtomicValue(client, path, { values, initial, ...options })
 }
 

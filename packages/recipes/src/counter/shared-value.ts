@@ -34,7 +34,7 @@ export function sharedValue<C extends CodecChoice = 'utf8'>(
   { codec, initial }: { readonly codec?: C; readonly initial: ValueOf<C> },
 ): SharedValue<ValueOf<C>> {
   const client = bytesClient(zk)
-  const values = valueCodecOf(codec ?? 'utf8', client.world.platform) as ValueCodec<ValueOf<C>>
+  const values = valueCodecOf(codec ?? 'utf8') as ValueCodec<ValueOf<C>>
   return new SharedValue(client, path, { values, initial })
 }
 

@@ -56,7 +56,7 @@ export function serviceDiscovery<P = unknown>(
 ): ServiceDiscovery<P> {
   const client = bytesClient(zk)
   const schema = payloadClass === undefined ? payload : withJavaClass(payload, payloadClass)
-  const codec = instanceCodec(schema, client.world.platform)
+  const codec = instanceCodec(schema)
   return new ServiceDiscovery(client, basePath, codec)
 }
 

@@ -1,5 +1,5 @@
 /** A service instance in the JSON format of Curator's x-discovery. Each has one node, `<base>/<service>/<id>`. */
-import type { Schema, ValueCodec, World } from '@quorate/client/core'
+import type { Schema, ValueCodec } from '@quorate/client/core'
 import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 
 /**
@@ -46,10 +46,7 @@ const serviceTypes: ReadonlySet<unknown> = new Set<ServiceType>([
 ])
 
 /** @param payload the schema of the payloads. Curator's payloads name a Java class in `@class`. */
-export function instanceCodec<P>(
-  payload: Schema<P>,
-  platform: World['platform'],
-): ValueCodec<ServiceInstance<P>> {
+export function instanceCodec<P>(payload: Schema<P>): ValueCodec<ServiceInstance<P>> {
   const schema: Schema<ServiceInstance<P>> = {
     parse: (value) => parseInstance(value, payload),
     encode: (instance) => ({
@@ -68,7 +65,7 @@ export function instanceCodec<P>(
       enabled: instance.enabled,
     }),
   }
-  return valueCodecOf(schema, platform) as ValueCodec<ServiceInstance<P>>
+  return valueCodecOf(schema) as ValueCodec<ServiceInstance<P>>
 }
 
 function parseInstance<P>(value: unknown, payload: Schema<P>): ServiceInstance<P> {

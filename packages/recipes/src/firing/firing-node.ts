@@ -5,6 +5,7 @@
  * 2. After a failed attempt, the node is read again, and the change is decided again. A `sync` precedes that read, so it shows whether a
  *    write whose reply was lost has been applied.
  */
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import { ensureNode } from '../foundation/container.ts'
 import type { Limit } from '../foundation/limit.ts'
@@ -37,7 +38,7 @@ export class FiringNode {
     const found = await unless(this.#zk.getWithStat(this.#path, limit.call), 'NoNode')
     if (found === undefined) return undefined
     const { value, stat } = found
-    const text = value === null ? '' : this.#zk.world.platform.utf8Decode(value, 0, value.length)
+    const text = value === null ? '' : utf8Decode(value, 0, value.length)
     return { record: parseRecord(text, this.#path), version: stat.version }
   }
 
@@ -62,7 +63,7 @@ export class FiringNode {
         }
         const changed = change(found.record)
         if (changed === undefined) return found.record
-        const bytes = zk.world.platform.utf8Encode(formatRecord(changed))
+        const bytes = utf8Encode(formatRecord(changed))
         await zk.set(this.#path, bytes, { version: found.version, ...limit.call })
         return changed
       } catch (error) {

@@ -13,6 +13,7 @@ import type { Zxid } from '@quorate/client/core'
 import { childPath } from '@quorate/client/nodes/subtree'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import {
   inheritedCzxid,
@@ -53,7 +54,7 @@ export interface Contender {
 /** The data of a contender's node. Curator and kazoo only report it, so it can name the process by default. */
 export function idValue({ world }: BytesClient, id: string | undefined): Uint8Array | undefined {
   const text = id ?? world.processName
-  return text === undefined ? undefined : world.platform.utf8Encode(text)
+  return text === undefined ? undefined : utf8Encode(text)
 }
 
 /**
@@ -111,7 +112,6 @@ export async function contendersOf(
   kinds: readonly string[],
   limit: Limit,
 ): Promise<readonly Contender[]> {
-  const { platform } = zk.world
   const contenders: Contender[] = []
   const names = await childrenOf(zk, parent, limit)
   const queue = await limit.resultOf(inQueueOrder(zk, parent, names, kinds, limit.call))
@@ -119,7 +119,7 @@ export async function contendersOf(
     const path = childPath(parent, name)
     const data = await limit.ifExists(zk.get(path, limit.call))
     if (data === undefined) continue
-    contenders.push({ path, id: data === null ? '' : platform.utf8Decode(data, 0, data.length) })
+    contenders.push({ path, id: data === null ? '' : utf8Decode(data, 0, data.length) })
   }
   return contenders
 }

@@ -3,6 +3,7 @@
  * this cannot take a lock by force.
  */
 import type { CallOptions } from '@quorate/client/core'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from '../foundation/abort-source.ts'
 import { isTransient, pauseBeforeRetry, unless } from '../foundation/outcome.ts'
@@ -23,7 +24,7 @@ export async function requestRevocation(
   options: CallOptions = {},
 ): Promise<boolean> {
   const client = bytesClient(zk)
-  const message = client.world.platform.utf8Encode(revokeMessage)
+  const message = utf8Encode(revokeMessage)
   return (await unless(client.set(lockPath, message, options), 'NoNode')) !== undefined
 }
 
@@ -37,11 +38,10 @@ export function revocationOf(node: OwnNode): Signal {
 
 async function look(node: OwnNode, source: AbortSource, isWatched = true): Promise<void> {
   const { zk, path } = node
-  const { platform } = zk.world
   if (node.isRemoved || source.signal.aborted) return
   try {
     const data = await zk.get(path, { watch: isWatched && (() => void look(node, source)) })
-    const text = data === null ? '' : platform.utf8Decode(data, 0, data.length)
+    const text = data === null ? '' : utf8Decode(data, 0, data.length)
     if (text === revokeMessage)
       source.abort(new Error(`Another client has requested the release of the lock ${path}.`))
   } catch (error) {

@@ -63,7 +63,7 @@ export function persistentNode<C extends CodecChoice = 'utf8'>(
   options: PersistentNodeOptions<C> = {},
 ): PersistentNode<ValueOf<C>> {
   const client = bytesClient(zk)
-  const codec = valueCodecOf(options.codec ?? 'utf8', client.world.platform)
+  const codec = valueCodecOf(options.codec ?? 'utf8')
   const { acl } = options
   return new PersistentNode(client, path, value, {
     codec: codec as ValueCodec<ValueOf<C>>,

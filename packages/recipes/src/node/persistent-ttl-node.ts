@@ -52,7 +52,7 @@ export function persistentTtlNode<C extends CodecChoice = 'utf8'>(
   options: PersistentTtlNodeOptions<C>,
 ): PersistentTtlNode<ValueOf<C>> {
   const client = bytesClient(zk)
-  const codec = valueCodecOf(options.codec ?? 'utf8', client.world.platform)
+  const codec = valueCodecOf(options.codec ?? 'utf8')
   const acl = options.acl === undefined ? {} : { acl: options.acl }
   const childAcl = withPerms(options.acl ?? client.defaultAcl, ofChild)
   const node = new PersistentNode(client, path, value, {

@@ -16,6 +16,7 @@ import {
   ZooKeeperError,
 } from '@quorate/client/core'
 import { childPath } from '@quorate/client/nodes/subtree'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Signal } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'
@@ -83,7 +84,7 @@ export class LockingQueue<V> {
     this.#codec = codec
     this.#entries = childPath(path, 'entries')
     this.#taken = childPath(path, 'taken')
-    this.#id = zk.world.platform.utf8Encode(randomUuid(zk.world.random).replaceAll('-', ''))
+    this.#id = utf8Encode(randomUuid(zk.world.random).replaceAll('-', ''))
     this.#names = new WaitingNames(zk, {
       path: this.#entries,
       takenPath: this.#taken,

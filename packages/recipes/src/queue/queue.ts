@@ -93,7 +93,7 @@ export function itemCodec<C extends CodecChoice>(
   zk: BytesClient,
   { codec }: QueueOptions<C>,
 ): ValueCodec<ValueOf<C>> {
-  return valueCodecOf(codec ?? 'utf8', zk.world.platform) as ValueCodec<ValueOf<C>>
+  return valueCodecOf(codec ?? 'utf8') as ValueCodec<ValueOf<C>>
 }
 
 interface QueueSettings<V, P> {

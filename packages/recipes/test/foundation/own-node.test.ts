@@ -73,11 +73,11 @@ describe('an own node', () => {
     const lossy = new LossyWorld()
     let stalledMs = 0
     const clock = { ...nodeWorld.clock, nowMs: () => nodeWorld.clock.nowMs() + stalledMs }
-    const { platform, random, transport } = lossy
+    const { random, transport } = lossy
     await using zk = new ZooKeeper(
       server.connectString,
       { timeout: 30_000 },
-      { clock, platform, random, transport },
+      { clock, random, transport },
     )
     const node = await OwnNode.create(bytesClient(zk), { parent: '/own', name: 'n-' }, limit)
     node.hold()

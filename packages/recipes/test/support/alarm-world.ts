@@ -4,7 +4,6 @@ import { nodeWorld } from '@quorate/client/node/node-world'
 
 export class AlarmWorld implements World {
   readonly random = nodeWorld.random
-  readonly platform = nodeWorld.platform
   readonly transport = nodeWorld.transport
   readonly clock = {
     nowMs: (): number => nodeWorld.clock.nowMs(),

@@ -5,7 +5,6 @@ import { nodeWorld } from '@quorate/client/node/node-world'
 export class LossyWorld implements World {
   readonly clock = nodeWorld.clock
   readonly random = nodeWorld.random
-  readonly platform = nodeWorld.platform
   readonly transport = {
     dial: (address: Parameters<World['transport']['dial']>[0], listener: LinkListener): Link => {
       const link = nodeWorld.transport.dial(address, {

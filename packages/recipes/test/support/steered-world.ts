@@ -5,7 +5,6 @@ import { nodeWorld } from '@quorate/client/node/node-world'
 export class SteeredWorld implements World {
   readonly clock = nodeWorld.clock
   readonly random = nodeWorld.random
-  readonly platform = nodeWorld.platform
   readonly transport = {
     dial: (_: unknown, listener: LinkListener): Link => this.#dial(listener),
   }

@@ -20,7 +20,6 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { txnType } from '@quorate/protocol/txn/txn-records'
 import type { Tree } from '@quorate/tree/tree'
 import type { AccessGate } from '../access/access-gate.ts'
@@ -57,7 +56,6 @@ export interface AdmissionPorts extends EnforcerPorts {
   readonly audit?: AuditSink | undefined
   readonly clock: WindowClock
   readonly thresholds: Thresholds
-  readonly platform: Platform
   /**
    * The value of `limitsPath`, or undefined while that is unknown. A group of a partitioned ensemble has no such port, because the gateways
    * limit and meter its clients.
@@ -113,7 +111,7 @@ export class Admission implements AdmissionView {
     this.#ports = ports
     this.#hasStore = ports.tree?.storage !== undefined
     this.#reads = new ReadSlices(ports, this.#light)
-    this.#meter = ports.storedLimits && new TrafficMeter(ports.clock, ports.platform)
+    this.#meter = ports.storedLimits && new TrafficMeter(ports.clock)
     this.#limits = this.#meter && new LimitEnforcer(ports, this.#meter)
   }
 

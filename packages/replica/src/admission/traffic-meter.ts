@@ -7,7 +7,7 @@
  * many small requests cannot hide the path of a few large ones.
  */
 import { slash } from '@quorate/protocol/client/path'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { AdmittedClient, LimitCounts, Sample, Second } from './admitted-client.ts'
 import { eventCost, replyCost } from './costs.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
@@ -27,14 +27,12 @@ const depthMax = 12
 
 export class TrafficMeter {
   readonly #clock: { readonly nowMs: number }
-  readonly #platform: Platform
   readonly #earlier: Second[] = []
   #second: Second = newSecond(-Infinity)
   #random = 1
 
-  constructor(clock: { readonly nowMs: number }, platform: Platform) {
+  constructor(clock: { readonly nowMs: number }) {
     this.#clock = clock
-    this.#platform = platform
   }
 
   /** Call it before the first message of an event. */
@@ -156,11 +154,7 @@ export class TrafficMeter {
         depth++
       }
     // The path of a sequential create may end in a slash.
-    return this.#platform.utf8Decode(
-      bytes,
-      start,
-      at === end && bytes[end - 1] !== slash ? end : cut,
-    )
+    return utf8Decode(bytes, start, at === end && bytes[end - 1] !== slash ? end : cut)
   }
 }
 

@@ -8,7 +8,7 @@ import type { Proposal } from '@quorate/consensus/engine/terms'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
 import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import { type Identity, shownIdentities, userScheme } from '@quorate/tree/acl/identity'
@@ -33,15 +33,13 @@ type Change = Omit<AuditEvent, 'session' | 'users' | 'ip'>
 export class Auditor {
   readonly #sink: AuditSink
   readonly #tree: Tree
-  readonly #platform: Platform
   readonly #reader: JuteReader
   readonly #pending = new Map<OrderedRequest, AuditedRequest>()
 
-  constructor(sink: AuditSink, tree: Tree, platform: Platform) {
+  constructor(sink: AuditSink, tree: Tree) {
     this.#sink = sink
     this.#tree = tree
-    this.#platform = platform
-    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform, lengthMax: 0x7fff_ffff })
+    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { lengthMax: 0x7fff_ffff })
   }
 
   /** Sets `request.settled` if the request is audited. `body` is positioned at the request's record and is not advanced. */
@@ -68,7 +66,7 @@ export class Auditor {
       .map((path): AuditEvent => ({
         session,
         operation: 'ephemeralZNodeDeletionOnSessionCloseOrExpire',
-        znode: this.#platform.utf8Decode(path, 0, path.length),
+        znode: utf8Decode(path, 0, path.length),
         result: 'success',
       }))
     if (events.length > 0) this.#sink(events)

@@ -7,7 +7,7 @@ import { ChangeType } from '@quorate/protocol/client/change-records'
 import { statLength } from '@quorate/protocol/client/stat'
 import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { crc32 } from '@quorate/protocol/platform/crc32'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   BorrowedField,
@@ -84,22 +84,14 @@ function endOf(borrowed: readonly BorrowedValue[]): number {
   return last === undefined ? 0 : last.start + last.length
 }
 
-export function writeValuesHead(
-  values: Uint8Array,
-  borrowed: readonly BorrowedValue[],
-  platform: Platform,
-): void {
+export function writeValuesHead(values: Uint8Array, borrowed: readonly BorrowedValue[]): void {
   writeInt32(values, 4, endOf(borrowed))
-  writeInt32(values, 0, platform.crc32(0, values, 4, values.length))
+  writeInt32(values, 0, crc32(0, values, 4, values.length))
 }
 
-export function areValuesWhole(
-  values: Uint8Array,
-  borrowed: readonly BorrowedValue[],
-  platform: Platform,
-): boolean {
+export function areValuesWhole(values: Uint8Array, borrowed: readonly BorrowedValue[]): boolean {
   if (values.length < valuesHeadLength || readInt32(values, 4) < endOf(borrowed)) return false
-  return readInt32(values, 0) === (platform.crc32(0, values, 4, values.length) | 0)
+  return readInt32(values, 0) === (crc32(0, values, 4, values.length) | 0)
 }
 
 /** Encodes the chunk with its values in place, for a server that has another log. */
@@ -107,9 +99,8 @@ export function withValues(
   chunk: Chunk,
   { bytes, view }: ChunkContent,
   values: Uint8Array,
-  platform: Platform,
 ): Uint8Array {
-  const out = new JuteWriter(chunk.length + values.length, platform)
+  const out = new JuteWriter(chunk.length + values.length)
   const newOffsetByOld = new Map<number, number>()
   let version: number = ChunkVersion.plain
   out.reserve(chunkHeadLength)
@@ -134,6 +125,6 @@ export function withValues(
   }
   const entriesEnd = out.position
   out.writeBytes(bytes, chunk.entriesEnd, chunk.length - loanLength)
-  writeChecksums(out.bytes, { ...chunk, version, entriesEnd, length: out.position }, platform)
+  writeChecksums(out.bytes, { ...chunk, version, entriesEnd, length: out.position })
   return out.written()
 }

@@ -84,7 +84,6 @@ export class ChangeJournal extends JournalQueries {
     this.chunks = this.manager.chunks
     this.#chunkBytes = parts.settings.chunkBytes
     this.#writer = new ChunkWriter(
-      parts.platform,
       parts.settings.referredBytesMin,
       group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
     )
@@ -103,7 +102,7 @@ export class ChangeJournal extends JournalQueries {
 
   /** The larger runs of deletes that this process has applied, while an undo can find them. */
   deleteRuns(): DeleteRun[] {
-    const runs = this.#writer.deleteRuns.list(this.parts.platform)
+    const runs = this.#writer.deleteRuns.list()
     return runs.filter(({ sample }) => sample!.zxid > this.begin.zxid)
   }
 
@@ -124,7 +123,7 @@ export class ChangeJournal extends JournalQueries {
     if (content === undefined || chunk.version !== ChunkVersion.borrowsValues)
       return content?.bytes.slice(0, chunk.length)
     const values = chunks.valuesOf(chunk, content)
-    return values && withValues(chunk, content, values, this.parts.platform)
+    return values && withValues(chunk, content, values)
   }
 
   /** Someone reads the changes, so for a while their values are recorded too. */

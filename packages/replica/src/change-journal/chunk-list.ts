@@ -6,7 +6,6 @@
  * 3. A chunk that cannot be read, or that leaves memory without being on disk, is removed, which leaves a gap.
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { firstIndex } from '@quorate/protocol/platform/binary-search'
 import {
@@ -29,7 +28,6 @@ import type { SegmentFiles } from './segment-files.ts'
 export interface ChunkListParts {
   readonly files: SegmentFiles | undefined
   readonly loans: LogLoans | undefined
-  readonly platform: Platform
   readonly cacheBytes: number
   /** How far the chunks that wait for the disk, except the largest, may exceed the cache. */
   readonly unwrittenBytesMax: number
@@ -153,7 +151,7 @@ export class ChunkList {
     const bytes = this.#parts.files!.read(chunk, scratch?.(chunk.length))
     this.readCount++
     this.readBytes += chunk.length
-    const content = bytes && readChunkContent(bytes, chunk, this.#parts.platform)
+    const content = bytes && readChunkContent(bytes, chunk)
     if (content === undefined) this.#lose(chunk, 'a file is damaged or cannot be read')
     else if (scratch === undefined) {
       chunk.content = content

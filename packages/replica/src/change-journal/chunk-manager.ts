@@ -7,7 +7,6 @@
  */
 import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { ReplicaReport } from '../driver-port.ts'
 import {
@@ -41,7 +40,6 @@ export interface ChunkManagerParts {
   /** Undefined if the chunks are kept only in memory. */
   readonly disk: Disk | undefined
   readonly dataDirectory: string
-  readonly platform: Platform
   readonly driver: JournalDriver
 }
 
@@ -76,18 +74,17 @@ export class ChunkManager {
   #failureReportedMs = -Infinity
 
   constructor(parts: ChunkManagerParts, writeOpenChunk: () => void, stopBorrowing: () => void) {
-    const { settings, disk, dataDirectory, platform } = parts
+    const { settings, disk, dataDirectory } = parts
     const failed = (error: Error): void => this.#diskFailed(error)
     this.#parts = parts
     this.#writeOpenChunk = writeOpenChunk
     this.#bytesMax = settings.bytesMax
-    this.files = disk && new SegmentFiles({ disk, dataDirectory, platform, failed })
+    this.files = disk && new SegmentFiles({ disk, dataDirectory, failed })
     this.loans = disk && new LogLoans({ ...parts, disk, files: this.files! })
     this.chunks = new ChunkList({
       loans: this.loans,
       stopBorrowing,
       files: this.files,
-      platform,
       get cacheBytes() {
         return Math.min(settings.cacheBytes, settings.bytesMax)
       },
@@ -192,7 +189,6 @@ export class ChunkManager {
   /** Adds another server's chunk before the live ones. Returns false if it is damaged or does not lead to them. */
   import(exported: Uint8Array): boolean {
     const { chunks } = this
-    const { platform } = this.#parts
     const files = this.files!
     const chunk = this.#chunkLeadingTo(chunks.begin, new Uint8Array(exported))
     if (chunk === undefined) return false
@@ -211,10 +207,10 @@ export class ChunkManager {
       return false
     // Only this server has the notes of the entries that the chunk replaces.
     const notes = replaced.flatMap((each) => chunks.contentOf(each)?.notes ?? [])
-    if (notes.length > 0) addNotes(chunk, notes, platform)
+    if (notes.length > 0) addNotes(chunk, notes)
     const { bytes } = chunk.content!
     chunk.isImported = true
-    writeHead(bytes, chunk, platform)
+    writeHead(bytes, chunk)
     chunks.insert(chunk)
     chunks.cache(chunk)
     files.append(chunk, bytes)
@@ -249,12 +245,11 @@ export class ChunkManager {
   }
 
   #chunkLeadingTo(end: JournalPosition, bytes: Uint8Array): Chunk | undefined {
-    const { platform } = this.#parts
-    const chunk = readChunkHead(bytes, platform)
+    const chunk = readChunkHead(bytes)
     if (chunk === undefined || chunk.from.zxid >= end.zxid || chunk.to.zxid < end.zxid)
       return undefined
     if (chunk.version === ChunkVersion.borrowsValues) return undefined
-    chunk.content = readChunkContent(bytes, chunk, platform)
+    chunk.content = readChunkContent(bytes, chunk)
     const last = chunk.content && lastPositionIn(chunk, chunk.content, end.zxid)
     if (last === undefined || !hasSameDigest(last, end)) return undefined
     truncateChunk(chunk, end.zxid, last)

@@ -4,7 +4,7 @@ import { ChangeType } from '@quorate/protocol/client/change-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { statLength } from '@quorate/protocol/client/stat'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ChangeRecorder, WrittenData } from '@quorate/tree/apply/change-recorder'
 import type { TxnMoment } from '@quorate/tree/apply/txn-applier'
@@ -73,7 +73,6 @@ export class ChunkWriter implements ChangeRecorder {
   #version: number = ChunkVersion.plain
   #txnStart = 0
   #logZxid: Zxid = 0
-  readonly #platform: Platform
   /** A node that was last written before the latest marker may have come from another group, so this journal lacks that write. */
   #markerZxid = 0
   readonly #isRecorded: PathFilter | undefined
@@ -95,12 +94,11 @@ export class ChunkWriter implements ChangeRecorder {
   #budgetBytes = 0
   #typedRange: Uint8Array | undefined
 
-  constructor(platform: Platform, referredBytesMin: number, isRecorded: PathFilter | undefined) {
+  constructor(referredBytesMin: number, isRecorded: PathFilter | undefined) {
     this.#referredBytesMin = referredBytesMin
-    this.#platform = platform
     this.#isRecorded = isRecorded
-    this.#aclVectors = new JuteWriter(64, platform)
-    this.#writer = new JuteWriter(bufferBytesMin, platform)
+    this.#aclVectors = new JuteWriter(64)
+    this.#writer = new JuteWriter(bufferBytesMin)
     this.clear(Infinity)
   }
 
@@ -120,8 +118,7 @@ export class ChunkWriter implements ChangeRecorder {
 
   /** Starts an empty chunk. @param reusedBytesMax a larger buffer is left to the previous content */
   clear(reusedBytesMax: number): void {
-    if (this.#writer.bytes.length > reusedBytesMax)
-      this.#writer = new JuteWriter(bufferBytesMin, this.#platform)
+    if (this.#writer.bytes.length > reusedBytesMax) this.#writer = new JuteWriter(bufferBytesMin)
     const { bytes } = this.#writer
     this.content = {
       bytes,
@@ -156,8 +153,7 @@ export class ChunkWriter implements ChangeRecorder {
         if (this.#spares.length < sparesMax) this.#spares.push(full)
       }
     this.#writer =
-      this.#spares.pop() ??
-      new JuteWriter(isUsual ? Math.ceil(1.125 * chunkBytes) : bufferBytesMin, this.#platform)
+      this.#spares.pop() ?? new JuteWriter(isUsual ? Math.ceil(1.125 * chunkBytes) : bufferBytesMin)
     this.clear(Infinity)
   }
 
@@ -276,9 +272,9 @@ export class ChunkWriter implements ChangeRecorder {
     writer.writeBytes(this.#aclVectors.written())
     trailerRest.encode(writer, this.content)
     head.version = head.loan?.valuesLength ? ChunkVersion.borrowsValues : this.#version
-    if (head.version === ChunkVersion.borrowsValues) writeLoan(writer, head.loan!, this.#platform)
+    if (head.version === ChunkVersion.borrowsValues) writeLoan(writer, head.loan!)
     head.length = this.#reserve(0)
-    writeChecksums(writer.bytes, head, this.#platform)
+    writeChecksums(writer.bytes, head)
     return writer.written()
   }
 
@@ -336,11 +332,11 @@ export class ChunkWriter implements ChangeRecorder {
     const pathAt = at + typeLength
     const { bytes: target, view } = this.content
     if (isBorrowed) {
-      this.#platform.copy(bytes, start, pathEnd, target, pathAt)
+      copyBytes(bytes, start, pathEnd, target, pathAt)
       this.#setBorrowed(pathAt + pathEnd - start, valueLength, start - this.#txnStart)
     } else if (isFirst && start <= EntryField.changes && bytes.length - end <= statLength)
       target.set(bytes, pathAt - start)
-    else this.#platform.copy(bytes, start, end, target, pathAt)
+    else copyBytes(bytes, start, end, target, pathAt)
     this.#setType(at, type, node)
     if (type === ChangeType.created) view.setInt32(at + 5, this.#parentAclIndexOf(node))
     this.#tree!.setStat(node, view, pathAt + end - start)

@@ -28,7 +28,7 @@ import {
 } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
+import { crc32 } from '@quorate/protocol/platform/crc32'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { unlessMalformed } from '../malformed-record.ts'
 
@@ -186,29 +186,29 @@ export function viewOf(bytes: Uint8Array): DataView {
 }
 
 /** Fills in the first {@link chunkHeadLength} bytes. */
-export function writeHead(bytes: Uint8Array, head: ChunkHead, platform: Platform): void {
+export function writeHead(bytes: Uint8Array, head: ChunkHead): void {
   const crcAt = chunkHeadLength - 4
   writeInt32(bytes, 0, magic)
   bytes.set(encode(headFields, head), 4)
-  writeInt32(bytes, crcAt, platform.crc32(0, bytes, 0, crcAt))
+  writeInt32(bytes, crcAt, crc32(0, bytes, 0, crcAt))
 }
 
 /** Like {@link writeHead}, after it has set the head's checksum of the body. */
-export function writeChecksums(bytes: Uint8Array, head: ChunkHead, platform: Platform): void {
-  head.bodyCrc = platform.crc32(0, bytes, chunkHeadLength, head.length) | 0
-  writeHead(bytes, head, platform)
+export function writeChecksums(bytes: Uint8Array, head: ChunkHead): void {
+  head.bodyCrc = crc32(0, bytes, chunkHeadLength, head.length) | 0
+  writeHead(bytes, head)
 }
 
-export function writeLoan(writer: JuteWriter, loan: Loan, platform: Platform): void {
+export function writeLoan(writer: JuteWriter, loan: Loan): void {
   const start = writer.position
   loanFields.encode(writer, loan)
-  writer.writeInt(platform.crc32(0, writer.bytes, start, writer.position) | 0)
+  writer.writeInt(crc32(0, writer.bytes, start, writer.position) | 0)
 }
 
 /** Undefined if the bytes are damaged. */
-export function readLoan(bytes: Uint8Array, platform: Platform): Loan | undefined {
+export function readLoan(bytes: Uint8Array): Loan | undefined {
   const crcAt = loanLength - 4
-  if (readInt32(bytes, crcAt) !== (platform.crc32(0, bytes, 0, crcAt) | 0)) return undefined
+  if (readInt32(bytes, crcAt) !== (crc32(0, bytes, 0, crcAt) | 0)) return undefined
   return unlessMalformed(() => loanFields.decode(new JuteReader(bytes, 0, crcAt)))
 }
 
@@ -224,12 +224,12 @@ export function sizeOf({ length, loan }: Chunk): number {
 }
 
 /** The chunk that starts with these bytes, without its content. Undefined if they are damaged, or have a newer version. */
-export function readChunkHead(bytes: Uint8Array, platform: Platform): Chunk | undefined {
+export function readChunkHead(bytes: Uint8Array): Chunk | undefined {
   const crcAt = chunkHeadLength - 4
   if (bytes.length < chunkHeadLength) return undefined
   if (readInt32(bytes, 0) !== magic || readInt32(bytes, 4) > ChunkVersion.borrowsValues)
     return undefined
-  if (readInt32(bytes, crcAt) !== (platform.crc32(0, bytes, 0, crcAt) | 0)) return undefined
+  if (readInt32(bytes, crcAt) !== (crc32(0, bytes, 0, crcAt) | 0)) return undefined
   const head = unlessMalformed(() => headFields.decode(new JuteReader(bytes, 4, crcAt)))
   if (head === undefined || head.entriesEnd < chunkHeadLength || head.entriesEnd > head.length)
     return undefined
@@ -238,7 +238,7 @@ export function readChunkHead(bytes: Uint8Array, platform: Platform): Chunk | un
 
 /** Where an exported chunk begins. Undefined if its head is damaged. */
 export function chunkStartOf(exported: Uint8Array): JournalPosition | undefined {
-  return readChunkHead(exported, purePlatform)?.from
+  return readChunkHead(exported)?.from
 }
 
 /** All chunks are made here, so that they have one shape on the path of every write. */
@@ -253,14 +253,13 @@ export function chunkOf(head: ChunkHead, content: ChunkContent | undefined): Chu
 export function readChunkContent(
   bytes: Uint8Array,
   { length, entriesEnd, bodyCrc }: ChunkHead,
-  platform: Platform,
 ): ChunkContent | undefined {
   if (bytes.length !== length) return undefined
-  if ((platform.crc32(0, bytes, chunkHeadLength, length) | 0) !== bodyCrc) return undefined
+  if ((crc32(0, bytes, chunkHeadLength, length) | 0) !== bodyCrc) return undefined
   let at = chunkHeadLength
   while (at < entriesEnd && readInt32(bytes, at) >= EntryField.changes) at += readInt32(bytes, at)
   if (at !== entriesEnd) return undefined
-  const reader = new JuteReader(bytes, entriesEnd, length, { platform })
+  const reader = new JuteReader(bytes, entriesEnd, length)
   return unlessMalformed(() => {
     const acls = vector(aclEntries).decode(reader)
     return { bytes, view: viewOf(bytes), foundAt: -1, acls, ...trailerRest.decode(reader) }
@@ -268,17 +267,17 @@ export function readChunkContent(
 }
 
 /** Replaces the content of a sealed chunk by one that also has these notes. The caller must write the head again. */
-export function addNotes(chunk: Chunk, notes: readonly Uint8Array[], platform: Platform): void {
+export function addNotes(chunk: Chunk, notes: readonly Uint8Array[]): void {
   const content = chunk.content!
   const noteByText = new Map([...content.notes, ...notes].map((note) => [note.join(), note]))
-  const writer = new JuteWriter(chunk.length, platform)
+  const writer = new JuteWriter(chunk.length)
   writer.writeBytes(content.bytes, 0, chunk.entriesEnd)
   vector(aclEntries).encode(writer, content.acls)
   trailerRest.encode(writer, { ...content, notes: [...noteByText.values()] })
   const bytes = writer.copy()
   chunk.length = bytes.length
-  chunk.bodyCrc = platform.crc32(0, bytes, chunkHeadLength, bytes.length) | 0
-  chunk.content = readChunkContent(bytes, chunk, platform)
+  chunk.bodyCrc = crc32(0, bytes, chunkHeadLength, bytes.length) | 0
+  chunk.content = readChunkContent(bytes, chunk)
 }
 
 /** The offset of the last entry at or before the zxid, or −1. */

@@ -5,7 +5,7 @@
  * 2. A run has the ACL of each node that it counts, or none if they are too many.
  */
 import type { Acl } from '@quorate/protocol/client/acl'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { formatSessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { TxnMoment } from '@quorate/tree/apply/txn-applier'
 import { rootNode } from '@quorate/tree/store/node-store'
@@ -98,13 +98,13 @@ export class DeleteRuns {
     if (++run.count >= run.keptAtCount && !isRoutine(run)) this.#keep(run, tree, node)
   }
 
-  list(platform: Platform): DeleteRun[] {
+  list(): DeleteRun[] {
     return this.#kept
       .filter((run) => !isRoutine(run))
       .map(({ sessionHigh, sessionLow, top, ...run }) => ({
         ...run,
         session: formatSessionId(sessionIdOf(sessionHigh, sessionLow)),
-        path: platform.utf8Decode(top, 0, top.length),
+        path: utf8Decode(top, 0, top.length),
       }))
   }
 

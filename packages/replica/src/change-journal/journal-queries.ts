@@ -3,6 +3,7 @@ import { StepQueue } from '@quorate/log/disk/steps'
 import { FetchedDisk } from '@quorate/log/disk/fetched-disk'
 import type { Acl } from '@quorate/protocol/client/acl'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type Chunk,
@@ -213,7 +214,7 @@ export abstract class JournalQueries {
   ): DeletedNode | undefined {
     const { index } = this.manager
     if (!index.hasDeletions) return undefined
-    return index.find(this.parts.platform.utf8Decode(bytes, pathStart, pathEnd), czxid)
+    return index.find(utf8Decode(bytes, pathStart, pathEnd), czxid)
   }
 
   /** The notes of the chunk that has the entry with this zxid, oldest first. */

@@ -12,7 +12,6 @@ import { LogPlaces } from '@quorate/log/txn-log/log-places'
 import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
 import { type FetchedDisk, whenRead } from '@quorate/log/disk/fetched-disk'
 import { readInt32, readLong, spanEquals } from '@quorate/protocol/jute/bytes'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
   areValuesWhole,
@@ -39,7 +38,6 @@ export interface LogLoansParts {
   readonly settings: JournalSettings
   readonly disk: Disk
   readonly files: SegmentFiles
-  readonly platform: Platform
   readonly driver: { readonly monotonicMs: number; readonly wallMs: number }
 }
 
@@ -180,10 +178,10 @@ export class LogLoans {
   }
 
   #read(chunk: Chunk, borrowed: readonly BorrowedValue[]): Uint8Array | undefined {
-    const { files, platform } = this.#parts
+    const { files } = this.#parts
     if (!this.isBorrowing(chunk)) {
       const values = files.readValues(chunk)
-      return values && areValuesWhole(values, borrowed, platform) ? values : undefined
+      return values && areValuesWhole(values, borrowed) ? values : undefined
     }
     try {
       return this.#readLog(files.view, chunk.loan!, borrowed)
@@ -194,13 +192,13 @@ export class LogLoans {
   }
 
   #copy(view: FetchedDisk, chunk: Chunk, all: Uint8Array): boolean {
-    const { files, platform } = this.#parts
-    const content = readChunkContent(files.readFrom(view, chunk), chunk, platform)
+    const { files } = this.#parts
+    const content = readChunkContent(files.readFrom(view, chunk), chunk)
     if (content === undefined) return false
     const borrowed = borrowedValuesOf(chunk, content)
     const values = this.#readLog(view, chunk.loan!, borrowed)
     if (values === undefined) return false
-    writeValuesHead(values, borrowed, platform)
+    writeValuesHead(values, borrowed)
     all.set(values, chunk.loan!.valuesOffset)
     return true
   }
@@ -225,7 +223,7 @@ export class LogLoans {
     const places = new LogPlaces()
     const file = listLogs(disk, directory).findLast(({ zxid }) => zxid <= place.zxid)
     if (file !== undefined) places.add(file.path, place)
-    const log = new TxnLogReader({ disk, directory, after, places, platform: this.#parts.platform })
+    const log = new TxnLogReader({ disk, directory, after, places })
     const values = new Uint8Array(valuesLength)
     try {
       return borrowed.every((value) => copyValue(log, value, values)) ? values : undefined

@@ -15,7 +15,6 @@ import { inBackground } from '@quorate/log/disk/background'
 import type { FetchedDisk } from '@quorate/log/disk/fetched-disk'
 import { readFile } from '@quorate/log/disk/read-file'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { isMissing, type SegmentFile, type SegmentWrite, SegmentWriter } from './segment-writer.ts'
 import {
   type Chunk,
@@ -30,7 +29,6 @@ import {
 export interface SegmentFilesParts {
   readonly disk: Disk
   readonly dataDirectory: string
-  readonly platform: Platform
   failed(error: Error): void
 }
 
@@ -107,15 +105,14 @@ export class SegmentFiles {
   }
 
   #scanFile(file: DiskFile, segment: Segment, chunks: Chunk[]): void {
-    const { platform } = this.#parts
     segment.bytes = file.size()
     for (let offset = 0; ;) {
-      const chunk = readChunkHead(readSpan(file, offset, chunkHeadLength), platform)
+      const chunk = readChunkHead(readSpan(file, offset, chunkHeadLength))
       if (chunk === undefined || offset + chunk.length > segment.bytes) return
       chunk.place = { segment: segment.number, offset, isWritten: true }
       offset += chunk.length
       if (chunk.version === ChunkVersion.borrowsValues) {
-        chunk.loan = readLoan(readSpan(file, offset - loanLength, loanLength), platform)
+        chunk.loan = readLoan(readSpan(file, offset - loanLength, loanLength))
         if (chunk.loan === undefined) return
         segment.valuesBytes = chunk.loan.valuesOffset + chunk.loan.valuesLength
       }

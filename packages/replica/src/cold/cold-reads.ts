@@ -7,7 +7,6 @@
  */
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { lastSlash } from '@quorate/protocol/client/path'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { absent } from '@quorate/tree/store/node-store'
@@ -44,7 +43,6 @@ export interface ColdPorts {
 export class ColdReads {
   readonly tree: Tree
   readonly storage: TreeStorage
-  readonly platform: Platform
   readonly #ports: ColdPorts
   readonly #loads = new Set<Load>()
   readonly #proposalPins = new Queue<Pin>()
@@ -52,10 +50,9 @@ export class ColdReads {
   #readsAtTurnStart: number
   #isStopped = false
 
-  constructor(tree: Tree, storage: TreeStorage, platform: Platform, ports: ColdPorts) {
+  constructor(tree: Tree, storage: TreeStorage, ports: ColdPorts) {
     this.tree = tree
     this.storage = storage
-    this.platform = platform
     this.#ports = ports
     this.#readsAtTurnStart = storage.blockingReads
   }

@@ -60,8 +60,8 @@ export function changeJournalOf(
   if (settings.bytesMax === 0) return undefined
   const disk = isDiskless ? undefined : (settings.disk ?? storage.backgroundDisk ?? storage.disk)
   const { dataDirectory } = storage
-  const { platform, group } = options
-  return new ChangeJournal({ settings, disk, dataDirectory, platform, driver, group })
+  const { group } = options
+  return new ChangeJournal({ settings, disk, dataDirectory, driver, group })
 }
 
 /** The history options that do not depend on the deployment. */
@@ -84,7 +84,6 @@ export function historyOptionsOf(
       },
     },
     changeJournal,
-    platform: options.platform,
     observer: driver.historyObserver,
     after: (delayMs, run) => driver.after(delayMs, run),
     abortSnapshot: () => terms.historyChanges(),

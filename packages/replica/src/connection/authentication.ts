@@ -1,7 +1,8 @@
 /** Adds identities to a connection: from an auth packet, or from the client's certificate. */
-import { digestId } from '@quorate/protocol/client/digest-auth'
+import { digestIdBy } from '@quorate/protocol/client/digest-auth'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { ipIdentity, isAgent, superIdentity } from '@quorate/tree/acl/identity'
 import type { Logins } from '../access/logins.ts'
 import type { ClientConnection } from './client-connection.ts'
@@ -54,10 +55,10 @@ export function authenticateCertificate(
 
 /** The `ensemble` scheme adds no identity. It protects a client from connecting to the wrong ensemble. */
 function checkEnsembleName(name: Uint8Array | null, options: ReplicaOptions): number {
-  const { ensembleNames, platform } = options
+  const { ensembleNames } = options
   if (ensembleNames === undefined) return ErrorCode.AuthFailed
   const isSkipped = name === null || name.length === 0 || ensembleNames.length === 0
-  const isOk = isSkipped || ensembleNames.includes(platform.utf8Decode(name, 0, name.length))
+  const isOk = isSkipped || ensembleNames.includes(utf8Decode(name, 0, name.length))
   options.ensembleNameChecked?.(isSkipped ? 'skip' : isOk ? 'success' : 'fail')
   return isOk ? ErrorCode.Ok : ErrorCode.BadArguments
 }
@@ -69,8 +70,7 @@ function authenticateDigest(
   logins: Logins,
 ): number {
   if (secret === null) return ErrorCode.AuthFailed
-  const { platform } = options
-  const id = digestId(platform.utf8Decode(secret, 0, secret.length), platform)
+  const id = digestIdBy(options.digestHash, utf8Decode(secret))
   return logins.digestLogin(connection, id)
 }
 

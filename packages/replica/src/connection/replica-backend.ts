@@ -42,7 +42,6 @@ export function backendOf(
   return {
     clock: service,
     tree: service.tree,
-    platform: options.platform,
     after,
     requestTurnEnd: () => service.requestTurnEnd(),
     report: (report) => service.report(report),

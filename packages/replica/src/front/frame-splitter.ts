@@ -7,8 +7,8 @@
  */
 import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import type { BufferPool } from '@quorate/protocol/jute/jute-writer'
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 
 const noBytes = new Uint8Array(0)
 /** The xid and the type of a request. */
@@ -87,7 +87,7 @@ export class FrameSplitter {
     if (this.#unwantedLength > 0) start = this.#skipUnwanted(start, end)
     if (start === end) return
     if (this.end - this.base + end - start > this.bytes.length) this.#makeRoom(end - start)
-    purePlatform.copy(bytes, start, end, this.bytes, this.end - this.base)
+    copyBytes(bytes, start, end, this.bytes, this.end - this.base)
     this.end += end - start
   }
 

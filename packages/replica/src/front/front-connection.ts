@@ -13,7 +13,6 @@ import { Xid } from '@quorate/protocol/client/op-code'
 import { EventType, KeeperState } from '@quorate/protocol/client/watch-event'
 import { writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Identity } from '@quorate/tree/acl/identity'
 import type { AccessGate } from '../access/access-gate.ts'
@@ -34,7 +33,6 @@ import { thresholdDefaults, type Thresholds } from './thresholds.ts'
 /** What a connection needs of its front end. */
 export interface FrontHost {
   readonly buffers: ReplyBuffers
-  readonly platform: Platform
   readonly juteMaxBuffer: number
   readonly nowMs: number
   /** Whether many connections have unflushed output. */
@@ -118,7 +116,7 @@ export abstract class FrontConnection implements ConnectionView {
     this.#thresholds = host.thresholds ?? thresholdDefaults
     this.splitter = new FrameSplitter(host.juteMaxBuffer, host.buffers)
     this.establishedAtMs = this.receivedAtMs = host.nowMs
-    this.#out = new JuteWriter(0, host.platform, host.buffers)
+    this.#out = new JuteWriter(0, host.buffers)
     this.#out.bytes = noBytes
   }
 

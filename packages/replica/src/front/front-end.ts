@@ -10,7 +10,6 @@
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { EventType } from '@quorate/protocol/client/watch-event'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { AccessGate, type GatePorts } from '../access/access-gate.ts'
 import { Admission, type AdmissionPorts, type Verdict } from '../admission/admission.ts'
@@ -79,7 +78,6 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<
   readonly buffers: ReplyBuffers = new ReplyBuffers()
   readonly replies: SharedReplies
   readonly stats: FrontStats
-  readonly platform: Platform
   readonly juteMaxBuffer: number
   readonly thresholds: Thresholds
   readonly tracer?: RequestTracer | undefined
@@ -104,7 +102,6 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<
     this.#backend = backend
     this.#options = options
     this.stats = stats
-    this.platform = backend.platform
     this.juteMaxBuffer = options.juteMaxBuffer
     this.thresholds = options.thresholds ?? thresholdDefaults
     // A gateway meters the clients of lanes, and reports their slow requests.

@@ -6,6 +6,7 @@ import type { EnginePorts } from '@quorate/consensus/engine/engine-ports'
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import { membershipInNode } from '@quorate/consensus/quorum/parse-membership'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
 import type { Complete } from '@quorate/protocol/complete'
 import type { Deployment } from '../composition/deployment.ts'
@@ -119,7 +120,6 @@ export class EnsembleDeployment implements Complete<Deployment> {
       hardState: history,
       memberships: peers.memberships,
       host: this.#terms,
-      platform: options.platform,
       isWellFormed: isWellFormedTxn,
       dial: (port, serverId, listener, addresses) =>
         peers.dial(port, serverId, listener, addresses),
@@ -218,7 +218,7 @@ export class EnsembleDeployment implements Complete<Deployment> {
       ? membershipInNode(this.history.membershipText)
       : undefined
     if (inState !== undefined && inState.version > version) return
-    this.history.tree.showMembership(this.#terms.options.platform.utf8Encode(text), version)
+    this.history.tree.showMembership(utf8Encode(text), version)
   }
 
   reconfigAnswered(connection: ClientConnection): void {

@@ -1,5 +1,5 @@
 /** A replica's statistics, and the views that report them. */
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Tree } from '@quorate/tree/tree'
 import type { Watcher, WatchTable } from '@quorate/tree/watches/watch-table'
@@ -98,7 +98,6 @@ export class ReplicaStats {
   sessionsView(
     { znodes, timeoutMsBySession }: Tree,
     known: Pick<Authority, 'sessionsByExpiryMs' | 'localSessionsByExpiryMs'>,
-    platform: Platform,
   ): SessionsView {
     const { sessionsByExpiryMs: global, localSessionsByExpiryMs: local } = known
     let paths: SessionsView['ephemeralPathsBySessionId'] | undefined
@@ -111,15 +110,14 @@ export class ReplicaStats {
         return (paths ??= new Map(
           Array.from(znodes.ephemeralOwners(), (id) => [
             id,
-            znodes.ephemeralPaths(id).map((path) => platform.utf8Decode(path, 0, path.length)),
+            znodes.ephemeralPaths(id).map((path) => utf8Decode(path, 0, path.length)),
           ]),
         ))
       },
     }
   }
 
-  watchesView(watches: WatchTable, platform: Platform): WatchesView {
-    const text = (path: Uint8Array): string => platform.utf8Decode(path, 0, path.length)
+  watchesView(watches: WatchTable): WatchesView {
     return {
       get connectionCount() {
         return watches.dataWatchCounts().connectionCount
@@ -131,37 +129,30 @@ export class ReplicaStats {
         return watches.dataWatchCounts().watchCount
       },
       sweep: () => watches.sweep(),
-      lazyPathsBySessionId: lazyPathsBySessionId(watches, text),
-      pathsBySessionId: pathsBySessionId(watches, text),
-      sessionIdsByPath: sessionIdsByPath(watches, text),
+      lazyPathsBySessionId: lazyPathsBySessionId(watches),
+      pathsBySessionId: pathsBySessionId(watches),
+      sessionIdsByPath: sessionIdsByPath(watches),
     }
   }
 }
 
-function* pathsBySessionId(
-  watches: WatchTable,
-  text: (path: Uint8Array) => string,
-): WatchesView['pathsBySessionId'] {
+function* pathsBySessionId(watches: WatchTable): WatchesView['pathsBySessionId'] {
   for (const [watcher, paths] of watches.dataPathsByWatcher())
-    yield [sessionIdOf(watcher), paths.map(text)]
+    yield [sessionIdOf(watcher), paths.map((path) => utf8Decode(path))]
 }
 
 function* lazyPathsBySessionId(
   watches: WatchTable,
-  text: (path: Uint8Array) => string,
 ): NonNullable<WatchesView['lazyPathsBySessionId']> {
   function* pathsOf(watcher: Watcher): Iterable<string> {
-    for (const path of watches.dataPathsOf(watcher)) yield text(path)
+    for (const path of watches.dataPathsOf(watcher)) yield utf8Decode(path)
   }
   for (const watcher of watches.dataWatchers()) yield [sessionIdOf(watcher), pathsOf(watcher)]
 }
 
-function* sessionIdsByPath(
-  watches: WatchTable,
-  text: (path: Uint8Array) => string,
-): WatchesView['sessionIdsByPath'] {
+function* sessionIdsByPath(watches: WatchTable): WatchesView['sessionIdsByPath'] {
   for (const [path, watchers] of watches.dataWatchersByPath())
-    yield [text(path), watchers.map(sessionIdOf)]
+    yield [utf8Decode(path), watchers.map(sessionIdOf)]
 }
 
 function idsByExpiry(sessions: ReadonlyMap<number, ReadonlySet<Session>>): SessionIdsByExpiry {

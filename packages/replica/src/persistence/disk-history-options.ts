@@ -9,7 +9,6 @@ import type { LoadPacing } from '@quorate/log/recovery/sliced-load'
 import type { Decompressor } from '@quorate/log/snapshot/compression'
 import type { SnapshotWriterOptions } from '@quorate/log/snapshot/snapshot-writer'
 import type { TxnLogOptions } from '@quorate/log/txn-log/txn-log-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { TreeOptions } from '@quorate/tree/tree'
 import type { HistoryObserver } from '../composition/server-driver.ts'
 import type { ReplicaReport } from '../driver-port.ts'
@@ -26,7 +25,6 @@ export interface DiskHistoryOptions extends LoadPacing {
   /** Changes of the membership that are not durable yet. */
   readonly membershipWrites: StepQueue
   readonly treeOptions: TreeOptions
-  readonly platform: Platform
   /** Transactions kept in `DiskHistory.recent` (`commitLogCount`). */
   readonly recentCountMax: number
   /** The most memory that they take. Default: 32 MiB. */

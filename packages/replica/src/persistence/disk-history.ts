@@ -28,6 +28,7 @@ import { LogPlaces } from '@quorate/log/txn-log/log-places'
 import { whenDiskIdle } from '@quorate/log/disk/background'
 import { truncateLogTail } from '@quorate/log/txn-log/truncate-log'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Complete } from '@quorate/protocol/complete'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
@@ -77,7 +78,7 @@ export class DiskHistory implements Complete<MemberHistory>, Complete<SnapshotSo
   #isStateLost = false
 
   constructor(options: DiskHistoryOptions) {
-    const { disk, platform, dataDirectory, logDirectory } = options
+    const { disk, dataDirectory, logDirectory } = options
     this.#options = options
     this.upkeep = new FileUpkeep(options, this, (error) => this.#fail(error))
     this.changeJournal = options.changeJournal
@@ -91,7 +92,7 @@ export class DiskHistory implements Complete<MemberHistory>, Complete<SnapshotSo
       this.#unlessFailed(next),
     )
     const expectedZxids = this.#guard.mark.epochEnds
-    this.#directories = { disk, platform, ...folders, places, expectedZxids }
+    this.#directories = { disk, ...folders, places, expectedZxids }
     this.#manager = this.#newManager()
     this.#installer = this.#newInstaller()
     this.#noTree = new Tree(options.treeOptions)
@@ -143,7 +144,7 @@ export class DiskHistory implements Complete<MemberHistory>, Complete<SnapshotSo
   get membershipText(): string | undefined {
     const text = this.tree.membership()
     if (text === null || text.length === 0) return undefined
-    return this.#options.platform.utf8Decode(text, 0, text.length)
+    return utf8Decode(text, 0, text.length)
   }
 
   /** What the last load had to replay. */

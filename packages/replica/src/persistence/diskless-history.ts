@@ -16,6 +16,7 @@ import { recover } from '@quorate/log/recovery/recovery'
 import { StateSpool } from '@quorate/log/transfer/state-spool'
 import { readDurableMark } from '@quorate/log/damage/durable-mark'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
@@ -74,7 +75,7 @@ export class DisklessHistory implements MemberHistory {
   get membershipText(): string | undefined {
     const text = this.#tree.membership()
     if (text === null || text.length === 0) return undefined
-    return this.#options.platform.utf8Decode(text, 0, text.length)
+    return utf8Decode(text, 0, text.length)
   }
 
   get lineage(): Lineage {
@@ -146,11 +147,9 @@ export class DisklessHistory implements MemberHistory {
   }
 
   receiveState(zxid: Zxid): StateReceiver {
-    const { platform } = this.#options
     const disk = new SpoolInMemory()
     const spool = new StateSpool({
       disk,
-      platform,
       directory: '',
       zxid,
       attempt: ++this.#receivedCount,

@@ -3,13 +3,11 @@ import type { Disk } from '@quorate/log/disk/disk'
 import { loadInSlices, type LoadPacing, type PausedLoad } from '@quorate/log/recovery/sliced-load'
 import { readSnapshotInSlices } from '@quorate/log/snapshot/snapshot-reader'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import { Tree, type TreeOptions } from '@quorate/tree/tree'
 
 export interface HistoryLoadOptions extends LoadPacing {
-  readonly platform: Platform
   readonly treeOptions: TreeOptions
 }
 
@@ -52,11 +50,11 @@ export class HistoryLoadPacer {
     progressed: (() => void) | undefined,
     done: (result: Tree | Error) => void,
   ): void {
-    const { platform, treeOptions, loadSliceBytes } = this.#options
+    const { treeOptions, loadSliceBytes } = this.#options
     const tree = new Tree(treeOptions)
     const snapshot = { name: path, path, zxid, compression: 'none' } as const
     const loader = tree.loader()
-    const load = readSnapshotInSlices({ disk, platform, snapshot, loader, loadSliceBytes })
+    const load = readSnapshotInSlices({ disk, snapshot, loader, loadSliceBytes })
     loadInSlices(load, this.pacing(progressed), (error) => done(error ?? tree))
   }
 

@@ -14,7 +14,6 @@ import { isSuccessor } from '@quorate/log/txn-log/log-format'
 import type { LogPlaces } from '@quorate/log/txn-log/log-places'
 import { TxnLogReader } from '@quorate/log/txn-log/txn-log-reader'
 import { indexAt } from '@quorate/log/directory/inventory'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
@@ -25,7 +24,6 @@ export interface HistoryLogOptions {
   readonly dataDirectory: string
   /** The version-2 folder of dataLogDir. */
   readonly logDirectory: string
-  readonly platform: Platform
   readonly places?: LogPlaces
   /** The last transactions of recent epochs, which the log must not skip. */
   readonly expectedZxids?: readonly Zxid[]
@@ -72,13 +70,13 @@ export function openHistoryLog(
  * @returns false if there was nothing to do
  */
 export function indexHistoryLog(options: HistoryLogOptions, zxid: Zxid): boolean {
-  const { disk, logDirectory, platform, places } = options
+  const { disk, logDirectory, places } = options
   let reader: LogFileReader | undefined
   try {
     if (places === undefined || searchBytes(options, zxid) <= searchBytesMax) return false
     const { path } = listLogs(disk, logDirectory).findLast((log) => log.zxid <= zxid)!
     const from = places.find(path, Infinity)
-    reader = new LogFileReader(disk, path, platform, from)
+    reader = new LogFileReader(disk, path, from)
     const endOffset = (from?.offset ?? 0) + indexSliceBytes
     while (reader.offset < endOffset && reader.next()) places.add(path, reader)
     return places.find(path, Infinity) !== from
@@ -141,19 +139,11 @@ export class HistoryLogReader implements ProposalReader {
   constructor(options: HistoryLogOptions, range: HistoryRange) {
     this.zxid = range.after
     this.#upTo = range.upTo
-    const {
-      disk,
-      dataDirectory,
-      logDirectory: directory,
-      platform,
-      places,
-      expectedZxids,
-    } = options
+    const { disk, dataDirectory, logDirectory: directory, places, expectedZxids } = options
     this.#snapshotZxids = listSnapshots(disk, dataDirectory).map(({ zxid }) => zxid)
     this.#reader = new TxnLogReader({
       disk,
       directory,
-      platform,
       places,
       expectedZxids,
       after: range.after,

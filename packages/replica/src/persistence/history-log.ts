@@ -167,9 +167,9 @@ export class HistoryLog {
   }
 
   #newLog(): TxnLog {
-    const { disk, logDirectory, platform, logOptions } = this.#options
+    const { disk, logDirectory, logOptions } = this.#options
     const rollFailed = (error: Error): void => this.#owner.rollFailed(error)
-    const options = { platform, ...logOptions, places: this.#places, rollFailed }
+    const options = { ...logOptions, places: this.#places, rollFailed }
     return new TxnLog(disk, versionDirectory(logDirectory), options)
   }
 

@@ -19,13 +19,13 @@ const reportIntervalBytes = 64 * 1_048_576
 
 /** Opens the temporary file in dataDir that receives the snapshot. */
 export function openSpool(
-  { disk, platform, dataDirectory, snapshotOptions }: DiskHistoryOptions,
+  { disk, dataDirectory, snapshotOptions }: DiskHistoryOptions,
   transfer: Pick<StateSpoolOptions, 'zxid' | 'attempt' | 'failed'>,
 ): StateSpool {
   const { writesDigest, writesLastZxid } = { ...snapshotWriterDefaults, ...snapshotOptions }
   const directory = versionDirectory(dataDirectory)
   const keepsTail = writesDigest && writesLastZxid
-  return new StateSpool({ ...transfer, disk, platform, directory, keepsTail })
+  return new StateSpool({ ...transfer, disk, directory, keepsTail })
 }
 
 export class HistoryStateReceiver implements StateReceiver {

@@ -4,7 +4,7 @@ import { type FetchedDisk, whenRead } from '@quorate/log/disk/fetched-disk'
 import { frameLength, txnZxid, writeRecord } from '@quorate/log/txn-log/log-format'
 import { readUint32 } from '@quorate/protocol/jute/bytes'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
   type HistoryLogOptions,
@@ -77,7 +77,7 @@ export function fetchLogPage(
   })
   whenRead(
     files.disk,
-    (disk) => readLogPage(logOn(disk), range, files.platform),
+    (disk) => readLogPage(logOn(disk), range),
     (_error, page) => done(page),
   )
 }
@@ -86,7 +86,6 @@ export function fetchLogPage(
 export function readLogPage(
   log: PagedLog,
   { after, committedZxid }: { readonly after: LogCursor; readonly committedZxid: Zxid },
-  platform: Platform,
 ): LogPage {
   // A zxid with the counter 0 marks the start of an epoch, and other replicas may not have it.
   if (after.zxid > committedZxid && counterOf(after.zxid) > 0) return emptyPage({ type: 'foreign' })
@@ -99,12 +98,12 @@ export function readLogPage(
     // The reader starts on the requested transaction, if the log has it.
     const checksum =
       reader !== undefined && txnZxid(reader.bytes, reader.start, reader.end) === after.zxid
-        ? platform.adler32(1, reader.bytes, reader.start, reader.end)
+        ? adler32(1, reader.bytes, reader.start, reader.end)
         : undefined
     if (checksum !== undefined && checksum !== (after.checksum ?? checksum))
       return emptyPage({ type: 'foreign' })
     if (after.zxid >= last) return emptyPage({ ...unmoved, checksum })
-    const page = reader && fill(reader, last, platform)
+    const page = reader && fill(reader, last)
     if (page === undefined)
       return emptyPage({ type: beginsAfter(log, after.zxid) ? 'foreign' : 'gap' })
     return { head: { ...unmoved, tail: page.tail, checksum }, records: page.records }
@@ -126,9 +125,8 @@ function beginsAfter(log: PagedLog, zxid: Zxid): boolean {
 function fill(
   reader: ProposalReader,
   last: Zxid,
-  platform: Platform,
 ): { readonly tail: LogCursor; readonly records: Uint8Array } | undefined {
-  const writer = new JuteWriter(4_096, platform)
+  const writer = new JuteWriter(4_096)
   const frame = new Uint8Array(frameLength)
   let zxid = -1
   let checksumAt = 0
@@ -138,7 +136,7 @@ function fill(
     // These two writes only make room for the record.
     writer.writeBytes(frame)
     writer.writeBytes(txn)
-    writeRecord(writer.bytes, at, txn, platform)
+    writeRecord(writer.bytes, at, txn)
     zxid = reader.zxid
     checksumAt = at + 4
   }

@@ -95,9 +95,9 @@ export class MemoryTreeManager implements TreeManager {
 
   /** The next start would refuse a log without a snapshot. */
   #writeFirstSnapshot(tree: Tree, done: Done): void {
-    const { disk, platform, snapshotOptions } = this.#options
+    const { disk, snapshotOptions } = this.#options
     const directory = this.#directories.dataDirectory
-    const options = { platform, ...snapshotOptions }
+    const options = { ...snapshotOptions }
     writeSnapshot(new SnapshotWriter(disk, directory, tree.openImage(), options), done)
   }
 }

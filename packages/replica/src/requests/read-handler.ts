@@ -12,6 +12,7 @@ import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteError } from '@quorate/protocol/jute/jute-error'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { isAllowed, maskDigests } from '@quorate/tree/acl/acl-check'
 import { hasVerifiedLogin, isAgent, shownIdentities } from '@quorate/tree/acl/identity'
 import { absent } from '@quorate/tree/store/node-store'
@@ -260,7 +261,7 @@ export class ReadHandler {
     const known = this.#front.replies.find(key, this.#stat)
     if (known !== undefined) return known
     const length = kind === 'data' ? 4 + znodes.dataLength(node) : znodes.childListBytesMin(node)
-    const out = new JuteWriter(length + statLength, this.#options.platform)
+    const out = new JuteWriter(length + statLength)
     if (kind === 'data') znodes.writeData(node, out)
     else {
       connection.admitted.visitCount += znodes.childCount(node)
@@ -330,7 +331,7 @@ export class ReadHandler {
       connection.admitted.visitCount++
       if (connection.lane?.isVisible(bytes, 0, bytes.length) === false) continue
       if (!connection.isGranted(bytes)) continue
-      const path = this.#options.platform.utf8Decode(bytes, 0, bytes.length)
+      const path = utf8Decode(bytes, 0, bytes.length)
       if (isEverything || path.startsWith(prefix)) paths.push(path)
     }
     // The order is unspecified, but scripts written against Apache ZooKeeper usually see the newest first.

@@ -92,11 +92,10 @@ export class RequestRouter {
     this.#order = parts.order
     this.#options = parts.options
     this.#throttledOpWaitMs = parts.options.throttledOpWaitMs
-    const { platform, juteMaxBuffer, enforceAuthSchemes } = parts.options
+    const { juteMaxBuffer, enforceAuthSchemes } = parts.options
     this.#takesShortcut =
       parts.cold === undefined && this.#throttledOpWaitMs <= 0 && enforceAuthSchemes.length === 0
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, {
-      platform,
       lengthMax: 2 * juteMaxBuffer,
     })
     this.#linearizableReads = new LinearizableReads({ ...parts, reader: this.#reader })

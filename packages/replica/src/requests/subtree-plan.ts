@@ -18,7 +18,6 @@ import type {
 import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { isUndeletable } from '@quorate/tree/prepare/reserved-paths'
 import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
@@ -32,7 +31,6 @@ const operationBytes = 17
 export const wholeStepReadsMax = 2_048
 
 export interface SubtreeOptions {
-  readonly platform: Platform
   readonly juteMaxBuffer: number
 }
 
@@ -75,7 +73,7 @@ export function planStep(tree: Tree, options: SubtreeOptions, request: StepReque
   const nodes = chooseNodes(tree, options, request, top)
   if (Array.isArray(nodes))
     return {
-      multi: multiOf(tree, options, request, top, nodes),
+      multi: multiOf(tree, request, top, nodes),
       lastPath: znodes.pathCopy(nodes.at(-1)!),
     }
   // The multi that follows in the other group cannot check this version.
@@ -142,12 +140,11 @@ function refusalOf(
 
 function multiOf(
   { znodes }: Tree,
-  { platform }: SubtreeOptions,
   { xid, version }: StepRequest,
   top: number,
   nodes: readonly number[],
 ): Uint8Array {
-  const out = new JuteWriter(1024, platform)
+  const out = new JuteWriter(1024)
   const write = (type: number, node: number): void => {
     writeMultiHeader(out, type, false, -1)
     out.writeBuffer(znodes.pathCopy(node))

@@ -17,6 +17,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { txnType } from '@quorate/protocol/txn/txn-records'
 import { type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Preparer } from '@quorate/tree/prepare/preparer'
@@ -61,7 +62,6 @@ export class WritePipeline {
   requestBytes = 0
   readonly #tree: Tree
   readonly #engine: PipelineEngine
-  readonly #options: ReplicaOptions
   readonly #preparer: Preparer
   readonly #listener: PipelineListener
   readonly #order: ReplyOrder
@@ -81,7 +81,6 @@ export class WritePipeline {
     const { options, tree } = parts
     this.#tree = tree
     this.#engine = parts.engine
-    this.#options = options
     this.#order = parts.order
     this.#cold = parts.cold
     this.#listener = parts.listener
@@ -95,7 +94,7 @@ export class WritePipeline {
       juteMaxBuffer: options.juteMaxBuffer,
       anySaslUserId: options.anySaslUserId,
     })
-    this.#writer = new JuteWriter(4_096, options.platform)
+    this.#writer = new JuteWriter(4_096)
   }
 
   get changeCounts(): { readonly queued: number; readonly removed: number } {
@@ -172,7 +171,7 @@ export class WritePipeline {
       this.submitError(write, plan)
       return
     }
-    const membership = this.#options.platform.utf8Encode(plan)
+    const membership = utf8Encode(plan)
     const context = this.contextOf(write)
     const writer = this.#writer.clear()
     const err = this.#preparer.prepareReconfig(membership, context, writer)

@@ -139,7 +139,6 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
       checks: this.#checks,
     })
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, {
-      platform: options.platform,
       lengthMax: 2 * options.juteMaxBuffer,
     })
     const gateParts = { ...parts, pipeline: this.#pipeline, sessions: this.#sessions }

@@ -14,6 +14,7 @@ import type { LeaderTerm, Learner } from '@quorate/consensus/engine/terms'
 import { receiptSession } from '@quorate/consensus/parts/liveness/touch-reports'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { ClientConnection } from '../connection/client-connection.ts'
@@ -65,7 +66,7 @@ export class LeaderSessions implements SessionExpiryHost {
     for (const [id, timeoutMs] of tree.timeoutMsBySession) {
       this.#sessions.add(id, timeoutMs, host.nowMs).learnerBits = -1
       if (isEnding(tree, id)) this.#sessions.setClosing(this.#sessions.get(id)!)
-      options.platform.progressed?.()
+      threadHooks.progressed()
     }
   }
 

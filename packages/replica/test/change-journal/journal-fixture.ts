@@ -7,7 +7,6 @@ import { type Acl, openAcl } from '@quorate/protocol/client/acl'
 import { ChangeType } from '@quorate/protocol/client/change-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
@@ -179,11 +178,10 @@ export class JournalServer {
   start(): void {
     const settings = this.#settings
     const disk: Disk = settings.disk ?? this.disk
-    const platform = purePlatform
     const { group } = this.#options
-    const parts = { settings, disk, dataDirectory: root, platform, driver: this, group }
+    const parts = { settings, disk, dataDirectory: root, driver: this, group }
     const changeJournal = (this.journal = new ChangeJournal(parts))
-    const treeOptions = { platform, extendedTypesEnabled: true, recorder: changeJournal.recorder }
+    const treeOptions = { extendedTypesEnabled: true, recorder: changeJournal.recorder }
     this.test = new TestHistory(this.disk, { ...this.#options, changeJournal, treeOptions })
     this.test.history.start(() => changeJournal.termStarting(this.test.history.tree))
     assert.deepEqual(this.test.failures, [])

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { Tree } from '@quorate/tree/tree'
 import { CleanableScan } from '../../src/cold/cleanable-scan.ts'
 
 test('a tree in memory is scanned in pages, and new containers do not prolong the pass', (t) => {
-  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   const containers = new Set(Array.from({ length: 10_000 }, (_, i) => i))
   t.mock.method(tree.znodes, 'cleanableCount', () => containers.size)
   t.mock.method(tree.znodes, 'cleanableNodes', () => containers)

@@ -5,7 +5,6 @@ import { memberHardState } from '@quorate/consensus/engine/hard-state'
 import { MemoryDisk } from '@quorate/log/disk/memory-disk'
 import { setDataRequest } from '@quorate/protocol/client/client-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { ServerDriver } from '../../src/composition/server-driver.ts'
 import { ServerReplica } from '../../src/composition/server-replica.ts'
 import type { GroupMode } from '../../src/group/group-mode.ts'
@@ -43,7 +42,7 @@ class Standalone implements ServerDriver, ClientWorld {
         disk,
         dataDirectory: root,
         logDirectory: root,
-        treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
+        treeOptions: { extendedTypesEnabled: true },
         logOptions: { preallocateBytes: 0 },
       },
     })

@@ -4,7 +4,6 @@ import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { zabDefaults } from '@quorate/consensus/zab/zab-ports'
 import { rethrow } from '@quorate/log/disk/steps'
 import type { ConnectRequest } from '@quorate/protocol/client/connect-records'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { ServerReplica } from '../../src/composition/server-replica.ts'
 import type { ReplicaReport } from '../../src/driver-port.ts'
 import type { StoreOptions } from '../../src/persistence/stored/store-options.ts'
@@ -267,7 +266,7 @@ export class MemberMachine implements ClientWorld {
       leaderZone: this.#options.leaderZoneOf?.(serverId),
       isReadOnlyModeEnabled: this.#options.isReadOnlyModeEnabled ?? false,
       history: {
-        treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
+        treeOptions: { extendedTypesEnabled: true },
         logOptions: { preallocateBytes: 8_192 },
         store,
         journal: this.#options.journal,

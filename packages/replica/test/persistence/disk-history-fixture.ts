@@ -11,7 +11,6 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
@@ -24,7 +23,7 @@ import { type GatedImage, HistoryImageGate } from '../../src/persistence/history
 export const root = '/member'
 export const folder: string = `${root}/version-2`
 
-const treeOptions: TreeOptions = { platform: purePlatform, extendedTypesEnabled: true }
+const treeOptions: TreeOptions = { extendedTypesEnabled: true }
 
 /** A transaction that creates a node whose name and data are unique to it. */
 export function proposal(zxid: Zxid, branch = 'a'): Proposal {
@@ -90,7 +89,6 @@ export function historyOptions(disk: Disk): DiskHistoryOptions {
     dataDirectory: root,
     logDirectory: root,
     treeOptions,
-    platform: purePlatform,
     recentCountMax: 500,
     failed: assert.ifError,
     abortSnapshot() {},

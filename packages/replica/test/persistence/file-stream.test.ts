@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { concatBytes } from '@quorate/protocol/jute/bytes'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform as platform } from '@quorate/protocol/platform/platform'
 import { type FilePiece, keyLengthMax } from '@quorate/tree/stored/ports/key-value-store'
 import { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 import * as fc from 'fast-check'
@@ -46,7 +45,6 @@ function streamOf(
 ): Uint8Array {
   const rest = [...reads]
   const image = new FileImage({
-    platform,
     format,
     files: {
       read(done) {
@@ -71,7 +69,7 @@ function parse(stream: Uint8Array, chunkBytes = stream.length) {
   const pieces: FilePiece[] = []
   const pieceReceived = (each: FilePiece): void =>
     void pieces.push({ ...each, bytes: each.bytes.slice() })
-  const parser = new FileStreamParser({ platform, format: 'test', pieceReceived })
+  const parser = new FileStreamParser({ format: 'test', pieceReceived })
   let end = -1
   for (let at = 0; at < stream.length && end === -1; at += chunkBytes)
     end = parser.push(stream, at, Math.min(at + chunkBytes, stream.length))
@@ -138,7 +136,7 @@ test('another format, or a read error of the sender, ends the copy with its reas
 
 const frame = (kind: number, ...ints: number[]): Uint8Array => {
   const writer = new JuteWriter()
-  writeFrame(writer, platform, kind, () => ints.forEach((it) => writer.writeInt(it)))
+  writeFrame(writer, kind, () => ints.forEach((it) => writer.writeInt(it)))
   return writer.copy()
 }
 
@@ -168,7 +166,7 @@ test('a stream has one head, known frames, valid keys, all its files and one end
     assert.throws(() => parse(concatBytes(parts)), { ...isMalformed, message })
   assert.equal(parse(withKey(keyLengthMax)).changes.length, 1)
   assert.equal(parse(concatBytes([head, Uint8Array.of(8, 0, 0, 0, 0, 0, 0, 0)])).end, -1)
-  const parser = new FileStreamParser({ platform, format: 'test', pieceReceived() {} })
+  const parser = new FileStreamParser({ format: 'test', pieceReceived() {} })
   parser.push(empty, 0, empty.length)
   assert.throws(() => parser.push(empty, 0, 1), /already ended/)
 })

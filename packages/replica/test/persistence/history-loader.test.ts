@@ -2,12 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { HistoryLoader } from '../../src/persistence/history-loader.ts'
 
-const treeOptions = { platform: purePlatform, extendedTypesEnabled: true }
+const treeOptions = { extendedTypesEnabled: true }
 
 /** Changes nothing, as there is no such node. */
 function setData(zxid: number, data: Uint8Array): Uint8Array {

@@ -7,7 +7,6 @@ import { LogPlaces } from '@quorate/log/txn-log/log-places'
 import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
 import { DeferredDisk } from '../../../log/test/disk/deferred-disk.ts'
@@ -21,17 +20,11 @@ import {
 } from '../../src/persistence/log-page.ts'
 import { proposals, started } from './disk-history-fixture.ts'
 
-/** A checksum that is quick for large records. */
-function sumOfHeader(_seed: number, bytes: Uint8Array, start: number): number {
-  return purePlatform.adler32(1, bytes, start, start + 32)
-}
-
 /** A log that has the zxids 3 to 9. */
 function filesOf({ time = 0, dataBytes = 1, rolls = false, paddingBytes = 0 }) {
   const disk = new MemoryDisk()
-  const platform = { ...purePlatform, adler32: sumOfHeader }
   disk.makeDirectory('/log')
-  const writer = new TxnLog(disk, '/log', { platform })
+  const writer = new TxnLog(disk, '/log')
   for (let zxid = 3; zxid <= 9; zxid++) {
     const body = { type: OpCode.setData, path: '/a', data: new Uint8Array(dataBytes), version: 1 }
     const header = { clientId: 1n as SessionId, cxid: 0, zxid, time, type: body.type }
@@ -47,7 +40,6 @@ function filesOf({ time = 0, dataBytes = 1, rolls = false, paddingBytes = 0 }) {
   return {
     disk: new DeferredDisk(disk),
     plain: disk,
-    platform,
     dataDirectory: '/log',
     logDirectory: '/log',
     places: new LogPlaces(),
@@ -141,7 +133,7 @@ it('tells the end, a pending place, the start of an epoch and a wiped history ap
     [{ zxid: makeZxid(1, 0) }, last, 'gap'],
     [{ zxid: second + 1 }, last, 'gap'],
   ] as const) {
-    const { head } = readLogPage(member.history, { after, committedZxid }, purePlatform)
+    const { head } = readLogPage(member.history, { after, committedZxid })
     const outcome = head.type === 'records' ? head.tail.zxid : head.type
     assert.deepEqual(['isPending' in head ? 'pending' : outcome, disk.openCount], [expected, 1])
   }

@@ -5,7 +5,6 @@ import { listLogs, listSnapshots, snapshotName } from '@quorate/log/disk/data-di
 import { purge } from '@quorate/log/recovery/purge'
 import { readSnapshot } from '@quorate/log/snapshot/snapshot-reader'
 import { InvariantError } from '@quorate/protocol/platform/invariant'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { Tree } from '@quorate/tree/tree'
@@ -258,7 +257,7 @@ describe('a history with a store', () => {
     machine.crash()
     assert.equal(stateOf(machine.start('memory').history.tree), stateAt(30))
     const [snapshot] = listSnapshots(machine.disk, folder)
-    const loader = new Tree({ platform: purePlatform, extendedTypesEnabled: true }).loader()
+    const loader = new Tree({ extendedTypesEnabled: true }).loader()
     const { digest, lastZxid } = readSnapshot({ disk: machine.disk, snapshot, loader })
     assert.deepEqual([digest, lastZxid], [undefined, undefined])
   })

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
 import { Tree } from '@quorate/tree/tree'
 import { closeSession, create, TestReplica } from '../replica-fixture.ts'
 
-test('the end of a large session reports the progress that keeps the heartbeats going', () => {
+test('the end of a large session reports the progress that keeps the heartbeats going', (t) => {
   const nodeCount = 1_000
   let observe: (() => void) | undefined
-  const platform = { ...purePlatform, progressed: () => observe?.() }
-  const tree = new Tree({ platform, extendedTypesEnabled: false })
+  t.mock.method(threadHooks, 'progressed', () => observe?.())
+  const tree = new Tree({ extendedTypesEnabled: false })
   tree.createSystemNodes()
   const owner = new TestReplica({}, tree).connectedClient()
   for (let i = 0; i < nodeCount; i++) create(owner, `/${i}`, { flags: CreateMode.ephemeral })

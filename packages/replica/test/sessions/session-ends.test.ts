@@ -7,9 +7,9 @@ import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { outcomesResponse, OutcomeState } from '@quorate/protocol/client/outcome-records'
 import { decode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txnType } from '@quorate/protocol/txn/txn-records'
 import { sessionPassword } from '@quorate/protocol/txn/zxid'
+import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
 import type { LeaderRules } from '../../src/group/leader-rules.ts'
 import type { ServiceObserver, SessionEnding } from '../../src/monitoring/service-observer.ts'
 import { agentIdentity } from '@quorate/tree/acl/identity'
@@ -387,10 +387,9 @@ test('a close with the xid 0 is not an expiry on its own learner, which ignores 
 })
 
 test('a leader expires slice after slice within one tick, and reports progress when it takes over', (t) => {
-  const progressed = t.mock.fn()
+  const progressed = t.mock.method(threadHooks, 'progressed')
   const world = new EnginelessEnsemble({
     expirySliceCost: 4,
-    platform: { ...purePlatform, progressed },
   })
   for (const server of world.servers) server.connectedClient()
   progressed.mock.resetCalls()

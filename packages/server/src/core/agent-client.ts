@@ -13,10 +13,6 @@ export function agentClient(port: Pick<ClientPort<ServedConnection>, 'openConnec
     dial: (_server, listener) =>
       port.openConnection({ address: '127.0.0.1', isAgent: true }, listener),
   }
-  const { clock, random, platform } = realTimeWorld
-  return new ZooKeeper(
-    'in-process',
-    { deadlineMs, onExpired: 'end' },
-    { transport, clock, random, platform },
-  )
+  const { clock, random } = realTimeWorld
+  return new ZooKeeper('in-process', { deadlineMs, onExpired: 'end' }, { transport, clock, random })
 }

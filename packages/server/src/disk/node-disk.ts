@@ -21,6 +21,7 @@ import {
   reserveDescriptors,
   withDescriptor,
 } from '../network/descriptor-reserve.ts'
+import { prepareThread } from '../platform/prepare-thread.ts'
 import { BackgroundFiles } from './background-files.ts'
 import { DirectFile, type DirectFileOptions } from './direct-file.ts'
 import { makeDurableDirectory, syncNames } from './durable-directory.ts'
@@ -45,6 +46,8 @@ export class NodeDisk implements Disk {
     this.#options = options
     this.background = options.hasBackground === true ? new BackgroundFiles() : undefined
     reserveDescriptors()
+    // The tools and workers build their trees from files.
+    prepareThread()
   }
 
   openForRead(path: string): DiskFile {

@@ -9,11 +9,12 @@ import { userSasl } from '@quorate/security/sasl/user-sasl'
 import type { TreeOptions } from '@quorate/tree/tree'
 import type { ClientPortOptions } from '../network/client-port/client-port.ts'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
-import { nativePlatform } from '../platform/native-platform.ts'
 import { memoryBudgetOf } from '../memory/memory-budget.ts'
+import { prepareThread } from '../platform/prepare-thread.ts'
 
 /** Without `member`, these are the options of a standalone server. */
 export function replicaOptionsOf(config: ServerConfig, member?: EnsembleConfig): ReplicaOptions {
+  prepareThread()
   const { digestAlgorithm = 'sha1' } = config
   return {
     ...replicaDefaults,
@@ -57,11 +58,7 @@ export function replicaOptionsOf(config: ServerConfig, member?: EnsembleConfig):
     longWatchPathBytesMax: config.longWatchPathBytesMax,
     holdsConnections: config.ensemble?.holdsConnections,
     leaderServes: config.ensemble?.leaderServes,
-    // Replacing `sha1` with the configured algorithm is safe, because only the digest authentication scheme calls it.
-    platform:
-      digestAlgorithm === 'sha1'
-        ? nativePlatform
-        : { ...nativePlatform, sha1: (bytes) => hash(digestAlgorithm, bytes, 'buffer') },
+    digestHash: (bytes) => hash(digestAlgorithm, bytes, 'buffer'),
     random: Math.random,
   }
 }
@@ -81,7 +78,6 @@ export function storageOf(config: ServerConfig, disk: Disk, notices: TreeNotices
     dataDirectory: config.dataDir,
     logDirectory: config.dataLogDir,
     treeOptions: {
-      platform: nativePlatform,
       extendedTypesEnabled: config.extendedTypesEnabled,
       ...notices,
     },

@@ -14,7 +14,7 @@ import type { ServerConfig } from '@quorate/config/server-config'
 import { decodeConfigText } from '@quorate/config/sources/config-text'
 import { describeStrayCharacters } from '@quorate/config/values/stray-characters'
 import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
-import { digestId } from '@quorate/protocol/client/digest-auth'
+import { digestIdBy } from '@quorate/protocol/client/digest-auth'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { replicaOptionsOf } from '../lifecycle/server-options.ts'
 import type { LogSink } from '../logging/server-log.ts'
@@ -145,7 +145,7 @@ export class Administrator implements AdminPasswordStore {
   #use({ password, warnings }: ReturnType<typeof parse>): void {
     this.#password = password
     this.#warnings = warnings
-    this.#digest = digestId(`${userName}:${password}`, replicaOptionsOf(this.#config).platform)
+    this.#digest = digestIdBy(replicaOptionsOf(this.#config).digestHash, `${userName}:${password}`)
   }
 }
 

@@ -14,12 +14,12 @@ import { pendingReceivedState } from '@quorate/log/transfer/received-state'
 import { readDurableMark } from '@quorate/log/damage/durable-mark'
 import { readRepairNote } from '@quorate/log/damage/repair-note'
 import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { counterOf } from '@quorate/protocol/txn/zxid'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { type FoundFiles, lostFilesOf } from '@quorate/replica/persistence/damage/lost-files'
 import type { TreeLoader } from '@quorate/tree/snapshot/snapshot-image'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
-import { nativePlatform } from '../platform/native-platform.ts'
 import { readEngineMarker } from './data-engine.ts'
 import { type Directories, readLogMarker } from './log-marker.ts'
 import { misplacedLogOf } from './misplaced-log.ts'
@@ -76,12 +76,12 @@ function isBlankSnapshot(disk: Disk, snapshot: SnapshotFile): boolean {
     addSession() {},
     addAcl() {},
     addNode(bytes, pathStart, pathEnd) {
-      const path = nativePlatform.utf8Decode(bytes, pathStart, pathEnd)
+      const path = utf8Decode(bytes, pathStart, pathEnd)
       if (!/^\/?$|^\/zookeeper(\/config|\/quota)?$/.test(path)) throw new Error('it is not blank')
     },
     finish() {},
   }
-  const ports = { disk, platform: nativePlatform, decompressor: nativeDecompressor }
+  const ports = { disk, decompressor: nativeDecompressor }
   try {
     readSnapshot({ ...ports, snapshot, loader })
     return true

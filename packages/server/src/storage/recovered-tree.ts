@@ -11,7 +11,6 @@ import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { storageOf, type TreeNotices } from '../lifecycle/server-options.ts'
 import type { LogSink } from '../logging/server-log.ts'
-import { nativePlatform } from '../platform/native-platform.ts'
 
 export interface RecoveredTree {
   readonly tree: Tree
@@ -35,7 +34,6 @@ export async function recoverTree(
   return await new Promise((resolve, reject) => {
     const history = new DiskHistory({
       ...storageOf(config, disk, notices),
-      platform: nativePlatform,
       membershipWrites: new StepQueue(),
       recentCountMax: 0,
       keepsEpochFiles: false,

@@ -2,7 +2,6 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { ScratchTree } from '@quorate/log/backup/scratch-tree'
-import { nativePlatform } from '../platform/native-platform.ts'
 import { RocksDirectory } from './rocksdb/rocks-directory.ts'
 
 const prefix = 'restore-scratch-'
@@ -20,7 +19,7 @@ export class ScratchStore {
     this.path = mkdtempSync(join(dataDir, prefix))
     this.#directory = new RocksDirectory({ dataDir: this.path, budgetBytes })
     try {
-      this.tree = new ScratchTree(this.#directory.create(), budgetBytes / 2, nativePlatform)
+      this.tree = new ScratchTree(this.#directory.create(), budgetBytes / 2)
     } catch (error) {
       this.remove()
       throw error

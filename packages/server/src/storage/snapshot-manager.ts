@@ -14,7 +14,6 @@ import { folderOf } from '@quorate/log/directory/file-kinds'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { compress } from 'snappyjs'
 import { describeDiskError } from '../disk/disk-full.ts'
-import { nativePlatform } from '../platform/native-platform.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 import { SnapshotJob } from './snapshot-job.ts'
@@ -59,7 +58,6 @@ export class SnapshotManager {
   take(image: SnapshotImage, ended: () => void): void {
     const startedAtMs = performance.now()
     const writer = new SnapshotWriter(this.#disk, this.#directory(), image, {
-      platform: nativePlatform,
       writesDigest: this.#config.digestEnabled,
       writesLastZxid: this.#config.snapshotsHaveLastZxid,
       ...compressionOptions(this.#config),

@@ -5,7 +5,6 @@ import type { Disk, DiskFile } from '@quorate/log/disk/disk'
 import { SnapshotWriter, type SnapshotWriterOptions } from '@quorate/log/snapshot/snapshot-writer'
 import { replyOf } from '@quorate/log/disk/background'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
-import { nativePlatform } from '../platform/native-platform.ts'
 
 /** The image of a partitioned ensemble must fetch each slice before it is encoded. */
 type StreamedImage = SnapshotImage & { fill?(): Promise<unknown> }
@@ -17,7 +16,6 @@ export function snapshotStream(
 ): Readable {
   const slices: Buffer[] = []
   const writer = new SnapshotWriter(diskInto(slices), '', image, {
-    platform: nativePlatform,
     ...options,
   })
   async function* encode(): AsyncGenerator<Buffer> {

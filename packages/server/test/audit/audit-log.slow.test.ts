@@ -19,7 +19,6 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
-import { nativePlatform } from '../../src/platform/native-platform.ts'
 import { checkSecurity } from '../../src/lifecycle/server-security.ts'
 import { HeldDisk } from '../ensemble/held-disk.ts'
 import { LineLog } from '../../../../harness/line-log.ts'
@@ -142,7 +141,7 @@ describe('the audit log of a standalone server', limits, () => {
         auth: Buffer.from('bob:secret'),
       })
       for (const acl of [
-        [grant('digest', digestId('bob:secret', nativePlatform)), grant('ip', '::1')],
+        [grant('digest', digestId('bob:secret')), grant('ip', '::1')],
         [grant('auth', 'bob:secret')],
         [grant('auth', null)],
         [grant('digets', 'bob:secret')],

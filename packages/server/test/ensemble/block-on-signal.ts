@@ -1,15 +1,14 @@
 /** Preloaded into a server. SIGUSR2 blocks its event loop with work that reports progress, and SIGWINCH with an endless loop. */
-import type { Platform } from '@quorate/protocol/platform/platform'
 
-const built = import.meta.resolve('../../dist/platform/native-platform.js')
-const { nativePlatform } = (await import(built)) as { readonly nativePlatform: Platform }
+const built = import.meta.resolve('../../dist/event-loop/progress.js')
+const { progressed } = (await import(built)) as { readonly progressed: Platform }
 
 process.on('SIGUSR2', () => {
   const untilMs = performance.now() + 2_500
   const cell = new Int32Array(new SharedArrayBuffer(4))
   while (performance.now() < untilMs) {
     Atomics.wait(cell, 0, 0, 5)
-    nativePlatform.progressed?.()
+    progressed()
   }
   process.stdout.write('work done\n')
 })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { until } from '../../../../harness/wait.ts'
 import { corrupt } from '../../../replica/test/member/digests/corrupt.ts'
 import { thisMachine } from '../../src/machine.ts'
@@ -32,7 +32,7 @@ function falsifyLog(dataDir: string, value: string): void {
     const endOf = (record: number): number => record + 12 + bytes.readInt32BE(record + 8)
     let start = 16
     while (endOf(start) < at) start = endOf(start) + 1
-    bytes.writeUInt32BE(purePlatform.adler32(1, bytes, start + 12, endOf(start)) >>> 0, start + 4)
+    bytes.writeUInt32BE(adler32(1, bytes, start + 12, endOf(start)) >>> 0, start + 4)
     return writeFileSync(join(directory, name), bytes)
   }
   assert.fail(`${value} is not in the log`)

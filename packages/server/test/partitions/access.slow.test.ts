@@ -6,7 +6,6 @@ import { type Acl, Perms } from '@quorate/protocol/client/acl'
 import { authPacket, setWatchesRequest } from '@quorate/protocol/client/client-records'
 import { digestId } from '@quorate/protocol/client/digest-auth'
 import { OpCode } from '@quorate/protocol/client/op-code'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { JoinedServers, type Keys } from '../join/joined-servers.ts'
 import { placed } from './placed-units.ts'
@@ -26,7 +25,7 @@ async function scene(t: TestContext, keys: Keys = {}) {
     'quorate.joinSecretFile': undefined,
     'quorate.partitions': '/t/*,/u/*/*',
     'quorate.partitions.groups': 1,
-    'DigestAuthenticationProvider.superDigest': digestId('root:secret', purePlatform),
+    'DigestAuthenticationProvider.superDigest': digestId('root:secret'),
   })
   const server = await servers.start(0, keys)
   const [anyone, owner, root] = [1, 2, 3].map(() => new ZooKeeper(servers.address(0)))

@@ -7,7 +7,6 @@ import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
 import { openAcl } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { recoverTree } from '../../src/storage/recovered-tree.ts'
@@ -34,7 +33,7 @@ function create(tree: Tree): Uint8Array {
 /** The files of an Apache server that wrote a fuzzy snapshot.1 while it applied transactions up to 4. */
 function fuzzyData(spoil: (txns: Uint8Array[]) => void = () => {}): MemoryDisk {
   const disk = new MemoryDisk()
-  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   tree.createSystemNodes()
   const txns = [1, 2, 3, 4].map(() => create(tree))
   writeSnapshot(new SnapshotWriter(disk, directory, tree.openImage()), rethrow)

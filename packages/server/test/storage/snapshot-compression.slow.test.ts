@@ -12,7 +12,6 @@ import { encode } from '@quorate/protocol/jute/codec'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { nativeDecompressor } from '../../src/platform/native-gzip.ts'
-import { nativePlatform } from '../../src/platform/native-platform.ts'
 import { recoverTree } from '../../src/storage/recovered-tree.ts'
 import { Tree } from '@quorate/tree/tree'
 import * as fc from 'fast-check'
@@ -27,7 +26,7 @@ function configOf(method: string) {
 }
 
 function treeOf(values: readonly Uint8Array[]): Tree {
-  const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   tree.createSystemNodes()
   values.forEach((data, i) => {
     const zxid = i + 1
@@ -42,7 +41,7 @@ function treeOf(values: readonly Uint8Array[]): Tree {
 
 async function diskWith(tree: Tree, method: string): Promise<MemoryDisk> {
   const disk = new MemoryDisk()
-  const options = { platform: nativePlatform, ...compressionOptions(configOf(method)) }
+  const options = { ...compressionOptions(configOf(method)) }
   const writer = new SnapshotWriter(disk, directory, tree.openImage(), options)
   assert.ifError(await new Promise((resolve) => writeSnapshot(writer, resolve)))
   return disk

@@ -8,12 +8,11 @@ import { SnapshotWriter } from '@quorate/log/snapshot/snapshot-writer'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { Tree } from '@quorate/tree/tree'
 import { newGzipCompressor } from '../../src/platform/native-gzip.ts'
-import { nativePlatform } from '../../src/platform/native-platform.ts'
 import { SnapshotJob } from '../../src/storage/snapshot-job.ts'
 import { SnapshotPacer } from '../../src/storage/snapshot-pacer.ts'
 
 function newTree(): Tree {
-  const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   tree.createSystemNodes()
   return tree
 }

@@ -3,7 +3,6 @@ import { ZooKeeper } from '@quorate/client/core'
 import { Agent } from '@quorate/cluster/agent/agent'
 import type { AgentOptions, AgentPorts } from '@quorate/cluster/agent/agent-ports'
 import { leaderReportOf } from '@quorate/cluster/agent/leader-report'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { ServerReplica } from '@quorate/replica/composition/server-replica'
 import { absent } from '@quorate/tree/store/node-store'
@@ -33,7 +32,7 @@ export function hostAgent(options: AgentOptions, parts: AgentParts): Agent {
   const { memberships } = driver
   const member = replicaOf(driver)
   const { clock } = ports
-  const world = { transport: ports.agentTransport(member), clock, random, platform: purePlatform }
+  const world = { transport: ports.agentTransport(member), clock, random }
   return new Agent(options, {
     clock,
     wallMs: () => driver.wallMs,

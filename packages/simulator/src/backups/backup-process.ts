@@ -9,7 +9,6 @@ import { MemoryDisk } from '@quorate/log/disk/memory-disk'
 import { rethrow } from '@quorate/log/disk/steps'
 import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
 import { openConsistentImage } from '@quorate/partition/backup/consistent-cut'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { ServerReplica } from '@quorate/replica/composition/server-replica'
 import { dataDirectory } from '../disk/simulated-disk.ts'
 import { PartitionServer } from '../partitions/servers/partition-server.ts'
@@ -42,7 +41,6 @@ export class BackupProcess {
   readonly #parts: BackupProcessParts
   readonly #life: number
   readonly #random: Prng
-  readonly #environment: BackupEnvironment
   readonly #exports = new MemoryDisk()
 
   constructor(parts: BackupProcessParts) {
@@ -53,7 +51,7 @@ export class BackupProcess {
     this.#life = host.life
     this.#random = world.random.fork(`backups of ${host.name} ${host.life}`)
     const random = this.#random
-    const environment = (this.#environment = this.#createEnvironment())
+    const environment = this.#createEnvironment()
     const disk = this.#createDisk()
     const own = { world, host, serverId, store, hasLinks, random, environment }
     this.directory = new SimulatedDirectoryProcess({ ...own, serverDisk: disk })
@@ -130,7 +128,6 @@ export class BackupProcess {
       },
       after,
       yieldToInput: () => sleep({ after }, 0),
-      platform: purePlatform,
       randomHex: (byteCount) =>
         Array.from({ length: 2 * byteCount }, () => this.#random.below(16).toString(16)).join(''),
       locationOf: (directory) => Promise.resolve(`${host.name}:${directory}`),
@@ -166,8 +163,7 @@ export class BackupProcess {
     }
     const exported: Parameters<ServerReplica['requestImage']>[0] = (image) => {
       if (image === undefined) return resolve({ type: 'unavailable' })
-      const { platform } = this.#environment
-      const writer = new SnapshotWriter(this.#exports, exportDirectory, image, { platform })
+      const writer = new SnapshotWriter(this.#exports, exportDirectory, image)
       machine.storage.store.inspect(() => writeSnapshot(writer, rethrow))
       resolve({ type: 'written', zxid: image.zxid, path: writer.path })
     }

@@ -8,7 +8,6 @@ import {
 import { MemoryDisk } from '@quorate/log/disk/memory-disk'
 import { rethrow } from '@quorate/log/disk/steps'
 import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { stateDirectory } from '../disk/file-damage.ts'
 import type { Machine } from '../server/machine.ts'
@@ -24,8 +23,7 @@ export function installRestored(
   const write = (name: string, text: string): void =>
     files.install(`${stateDirectory}/${name}`, utf8Encode(text))
   state.enterEpoch(epoch)
-  const options = { platform: purePlatform }
-  writeSnapshot(new SnapshotWriter(files, stateDirectory, state.openImage(), options), rethrow)
+  writeSnapshot(new SnapshotWriter(files, stateDirectory, state.openImage()), rethrow)
   if (engine === 'zab')
     for (const name of ['acceptedEpoch', 'currentEpoch']) write(name, `${epoch}`)
   else if (engine !== undefined) {

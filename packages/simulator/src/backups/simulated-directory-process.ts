@@ -73,7 +73,6 @@ export class SimulatedDirectoryProcess implements DirectoryCalls {
       get wallMs() {
         return environment.wallMs
       },
-      platform: environment.platform,
       yieldToInput: () => travel('continues with', 'its work'),
     }
     const medium = this.isBucket

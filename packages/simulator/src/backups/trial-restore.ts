@@ -5,7 +5,6 @@ import type { RestorePorts } from '@quorate/backup/restore/restore-ports'
 import { chooseEpoch } from '@quorate/backup/restore/restored-epoch'
 import type { BackupState } from '@quorate/log/backup/backup-state'
 import { findBackups, manifestName } from '@quorate/log/backup/stored-backups'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { BackupStore } from './backup-store.ts'
 import { FolderDisk } from './folder-disk.ts'
 
@@ -32,7 +31,7 @@ export async function tryRestore(
   const { disk, fetch } = mirrorOf(store)
   const warnings: string[] = []
   const ports: RestorePorts = {
-    files: { disk, platform: purePlatform },
+    files: { disk },
     fetch,
     say() {},
     warn: (text) => warnings.push(text),

@@ -4,7 +4,6 @@ import { moveNotice, replyHeader } from '@quorate/protocol/client/connect-record
 import { Xid } from '@quorate/protocol/client/op-code'
 import { concatBytes } from '@quorate/protocol/jute/bytes'
 import { encode, int } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { Host } from '../host.ts'
 import type { Network } from '../network/network.ts'
 import type { Prng } from '../prng.ts'
@@ -41,7 +40,6 @@ export function createClientWorld(parts: ClientWorldParts): ClientWorld {
     },
     clock: createClock(parts),
     random: parts.random,
-    platform: purePlatform,
   }
 }
 

@@ -3,7 +3,7 @@ import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { decodeRequestData, designatedLeaderLength } from '@quorate/protocol/peer/learner-records'
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { txnSession, txnType } from '@quorate/protocol/txn/txn-records'
 import { sessionIdOf } from '@quorate/protocol/txn/zxid'
 import type { ZabPacketSent } from '../history/peer-observation.ts'
@@ -18,7 +18,7 @@ interface Stream {
 }
 
 /** Ends the raw stream of a SNAP. */
-const signature = purePlatform.utf8Encode('BenWasHere')
+const signature = utf8Encode('BenWasHere')
 
 export class ZabPacketTap implements WireTap {
   readonly #world: World

@@ -1,6 +1,6 @@
 /** The signer that all simulated servers share. Checksums stand in for an HMAC, because no simulated client computes signatures. */
 import { bytesEqual, writeInt32 } from '@quorate/protocol/jute/bytes'
-import { crc32 } from '@quorate/protocol/platform/checksums'
+import { crc32 } from '@quorate/protocol/platform/crc32'
 import {
   cursorSignatureLength,
   type CursorSigner,

@@ -2,7 +2,6 @@
 import { engineDefaults } from '@quorate/consensus/engine/engine-options'
 import type { PeerLink } from '@quorate/consensus/engine/peer-link'
 import { zabDefaults } from '@quorate/consensus/zab/zab-ports'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { PeerDriver } from '@quorate/replica/composition/server-driver'
 import { ServerReplica, type ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import { replicaDefaults } from '@quorate/replica/replica-options'
@@ -107,7 +106,6 @@ export function memberOptions(
     },
     history: {
       treeOptions: {
-        platform: purePlatform,
         extendedTypesEnabled: true,
         digestMismatched: ({ zxid }) => parts.digestMismatched(zxid),
       },

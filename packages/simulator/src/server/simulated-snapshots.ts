@@ -1,6 +1,5 @@
 /** Writes a simulated server's snapshots in slices, so that other events and faults come in between. */
 import { SnapshotWriter } from '@quorate/log/snapshot/snapshot-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
@@ -49,7 +48,6 @@ export class SimulatedSnapshots {
   write(image: SnapshotImage, ended: () => void): void {
     const { disk, directory, host, listener, settings } = this.#parts
     const writer = new SnapshotWriter(disk, directory, image, {
-      platform: purePlatform,
       writesLastZxid: settings.snapshotsHaveOutcomes,
       sliceBytes: Math.max(settings.snapshotSliceBytes, this.#lastSnapshotBytes / sliceCountMax),
     })

@@ -1,5 +1,4 @@
 /** A machine whose process is a standalone server. */
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import type { DiskStorage } from '@quorate/replica/composition/disk-storage'
 import { ServerReplica } from '@quorate/replica/composition/server-replica'
 import { replicaDefaults, type ReplicaOptions } from '@quorate/replica/replica-options'
@@ -72,7 +71,6 @@ export class StandaloneServer extends Machine implements ProcessListener {
       dataDirectory,
       logDirectory: disk.logDirectory,
       treeOptions: {
-        platform: purePlatform,
         extendedTypesEnabled: true,
         digestMismatched: ({ zxid }) =>
           world.observe({ type: 'digestMismatched', server: host.name, zxid }),

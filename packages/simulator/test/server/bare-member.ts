@@ -14,7 +14,6 @@ import type {
 import { zabDefaults } from '@quorate/consensus/zab/zab-ports'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { DiskHistory } from '@quorate/replica/persistence/disk-history'
@@ -43,8 +42,7 @@ export class BareMember implements Member, ConsensusHost {
       disk: driver.disk,
       dataDirectory: driver.dataDirectory,
       logDirectory: driver.logDirectory,
-      treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
-      platform: purePlatform,
+      treeOptions: { extendedTypesEnabled: true },
       recentCountMax: 50,
       consensus: 'zab',
       awaitsLostState: true,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { reportRun } from '../../src/report.ts'
 import { simulateAsync } from '../../src/simulation.ts'
 import type { Fault } from '../../src/faults/fault.ts'
@@ -18,7 +18,7 @@ test('an epoch that a flipped bit made is distrusted, and the server repairs its
       if (isFlipped || leader === undefined || follower === undefined) return undefined
       isFlipped = true
       follower.flipBit()
-      const epoch = purePlatform.utf8Encode(String(leader.epoch + 1))
+      const epoch = utf8Encode(String(leader.epoch + 1))
       follower.disk.install('/data/version-2/currentEpoch', epoch)
       leader.end(false)
       return undefined

@@ -75,9 +75,9 @@ export class TestClients {
     { tls, sasl, ...plain }: TestClientOptions<C>,
   ): Promise<ZooKeeper<C>> {
     this.checkOpen()
-    const { clock, random, platform } = this.#world
+    const { clock, random } = this.#world
     const transport = tls === undefined ? this.access.transport : tlsTransport(tls)
-    const world = new TestWorld({ clock, random, platform, transport })
+    const world = new TestWorld({ clock, random, transport })
     const options = sasl === undefined ? plain : { ...plain, sasl: saslMechanism(sasl) }
     const client = testClient<C>(connectString, options, world)
     this.#worldByClient.set(client, world)

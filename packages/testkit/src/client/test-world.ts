@@ -32,17 +32,15 @@ export class TestWorld implements World {
   readonly transport: Transport
   readonly clock: Clock
   readonly random: World['random']
-  readonly platform: World['platform']
   readonly bindContext: NonNullable<World['bindContext']> = nodeWorld.bindContext!
   readonly warn: NonNullable<World['warn']> = warnOfMistakes
   readonly network: CuttableTransport
   #held: (() => void)[] | undefined
 
-  constructor({ transport, clock, random, platform }: World) {
+  constructor({ transport, clock, random }: World) {
     this.network = new CuttableTransport(transport)
     this.transport = { dial: (address, listener) => this.#dial(address, listener) }
     this.random = random
-    this.platform = platform
     this.clock = this.#pausable(clock)
   }
 

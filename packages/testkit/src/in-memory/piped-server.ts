@@ -18,7 +18,6 @@ import { ExitCode, ServerError } from '@quorate/server/lifecycle/server-error'
 import { replicaOptionsOf, storageOf } from '@quorate/server/lifecycle/server-options'
 import type { LogSink } from '@quorate/server/logging/server-log'
 import type { Machine } from '@quorate/server/machine'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { recoveryFailed } from '@quorate/server/storage/recovered-tree'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { afterRealTurn } from '../real-turn.ts'
@@ -173,11 +172,8 @@ export class PipedServer implements RunningServer, ServerDriver {
 
   writeSnapshot(image: SnapshotImage, ended: () => void): void {
     const directory = versionDirectory(this.#parts.config.dataDir)
-    const options = { platform: nativePlatform }
     // A failure is harmless: the log holds everything that the snapshot would.
-    writeSnapshot(new SnapshotWriter(this.#openDisk(), directory, image, options), () =>
-      this.#enter(ended),
-    )
+    writeSnapshot(new SnapshotWriter(this.#openDisk(), directory, image), () => this.#enter(ended))
   }
 
   /** The history of a standalone server is never truncated, so a snapshot in progress may finish. */

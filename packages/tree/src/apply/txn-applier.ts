@@ -8,7 +8,8 @@ import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { lastSlash } from '@quorate/protocol/client/path'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { partitionTxn } from '@quorate/protocol/txn/partition-txn'
 import { type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { OutcomeMoment } from '../outcomes/outcome-buffer.ts'
@@ -60,7 +61,6 @@ export class TxnApplier {
   readonly #state: TreeState
   readonly #watches: WatchTable
   readonly #quotas: QuotaManager
-  readonly #platform: Platform
   readonly #observer: ApplyObserver
   readonly #recorder: ChangeRecorder | undefined
   readonly #op = new TxnOp()
@@ -70,19 +70,16 @@ export class TxnApplier {
     readonly state: TreeState
     readonly watches: WatchTable
     readonly quotas: QuotaManager
-    readonly platform: Platform
     readonly observer: ApplyObserver
     readonly recorder?: ChangeRecorder | undefined
   }) {
     this.#state = parts.state
     this.#watches = parts.watches
     this.#quotas = parts.quotas
-    this.#platform = parts.platform
     this.#observer = parts.observer
     this.#recorder = parts.recorder
     this.#importer = new UnitImporter(parts.state, parts.quotas)
     this.#body = new JuteReader(new Uint8Array(0), 0, 0, {
-      platform: parts.platform,
       lengthMax: 0x7fff_ffff,
     })
   }
@@ -107,12 +104,12 @@ export class TxnApplier {
    */
   applyPartition(reader: JuteReader, zxid: Zxid): void {
     const txn = partitionTxn.decode(reader)
-    const unit = this.#platform.utf8Encode(txn.unit)
+    const unit = utf8Encode(txn.unit)
     this.#state.control.apply(txn)
     if (txn.page !== null) this.#importer.import(unit, txn.page)
     if (txn.purgeCount > 0) this.#importer.purge(unit, txn.purgeCount, txn.keepsTop)
     if (txn.cleanUp !== 0n) this.#deleteUnlisted(txn.cleanUp, zxid + txn.zxidOffset)
-    const result = this.#platform.utf8Encode(txn.result)
+    const result = utf8Encode(txn.result)
     this.#observer.operationApplied(
       OpCode.partition,
       ErrorCode.Ok,
@@ -353,7 +350,6 @@ export class TxnApplier {
     const isListed = op.pathsAt >= 0 && !state.control.exists
     if (isListed) {
       const paths = new JuteReader(op.bytes, op.pathsAt, op.bytes.length, {
-        platform: this.#platform,
         lengthMax: 0x7fff_ffff,
       })
       const count = paths.readCount()
@@ -391,7 +387,7 @@ export class TxnApplier {
       const at = nodes.pathOffset(node)
       const length = nodes.int(node, IntField.pathLength)
       if (length > path.length) path = new Uint8Array(2 * length)
-      this.#platform.copy(nodes.pathChunk(node), at, at + length, path, 0)
+      copyBytes(nodes.pathChunk(node), at, at + length, path, 0)
       this.#countDelete(nodes.int(node, IntField.parent), zxid)
       this.#deleteNode(node, path, 0, length, zxid)
     }

@@ -7,7 +7,6 @@ import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { statLength } from '@quorate/protocol/client/stat'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { viewSlackBytes } from '../store/view-slack.ts'
 import { absent, IntField } from '../store/node-store.ts'
 import { bodyBytesMax } from '../outcomes/outcome-buffer.ts'
@@ -22,7 +21,6 @@ export class TxnResult implements ApplyObserver {
   body: JuteWriter
   start = 0
   readonly #state: TreeState
-  readonly #platform: Platform
   /** The body's buffer, and a view of it. */
   #viewed: Uint8Array | undefined
   #view: DataView | undefined
@@ -30,10 +28,9 @@ export class TxnResult implements ApplyObserver {
   #err: number = ErrorCode.Ok
   #isMoved = false
 
-  constructor(state: TreeState, platform: Platform) {
+  constructor(state: TreeState) {
     this.#state = state
-    this.#platform = platform
-    this.body = new JuteWriter(1024, platform)
+    this.body = new JuteWriter(1024)
   }
 
   /**
@@ -58,7 +55,7 @@ export class TxnResult implements ApplyObserver {
     this.#isMulti = type === OpCode.multi
     this.#isMoved = false
     if (!keepsBodies) {
-      if (this.body.bytes.length > bodyBytesKept) this.body = new JuteWriter(1024, this.#platform)
+      if (this.body.bytes.length > bodyBytesKept) this.body = new JuteWriter(1024)
       this.body.clear()
     }
     this.start = this.body.position

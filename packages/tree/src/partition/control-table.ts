@@ -8,7 +8,7 @@
  * 3. A node of that name that a client created, and which therefore has a czxid, is not a table.
  */
 import type { Acl } from '@quorate/protocol/client/acl'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { PartitionTxn } from '@quorate/protocol/txn/partition-txn'
 import type { AclTable } from '../acl/acl-table.ts'
 import { controlPath } from '../prepare/reserved-paths.ts'
@@ -62,14 +62,12 @@ export class ControlTable implements ControlView {
   zxidOffset = 0
   lastResult: unknown
   readonly #state: ControlNodes
-  readonly #platform: Platform
   readonly #entriesBySection = new Map<string, Map<string, unknown>>()
   #listeners: readonly ControlListener[] = []
   #unannounced: Parameters<ControlListener>[] = []
 
-  constructor(state: ControlNodes, platform: Platform) {
+  constructor(state: ControlNodes) {
     this.#state = state
-    this.#platform = platform
   }
 
   get isObstructed(): boolean {
@@ -124,7 +122,7 @@ export class ControlTable implements ControlView {
     this.zxidOffset = txn.zxidOffset
     for (const { key, json } of txn.changes) {
       const value: unknown = json === null ? undefined : JSON.parse(json)
-      this.#write(childPath(controlPath, this.#platform.utf8Encode(nameOf(key))), json)
+      this.#write(childPath(controlPath, utf8Encode(nameOf(key))), json)
       this.#unannounced.push([key, value, this.get(key)])
       this.#remember(key, value)
     }
@@ -156,7 +154,7 @@ export class ControlTable implements ControlView {
     const { nodes } = this.#state
     const data = nodes.dataCopy(node) ?? new Uint8Array(0)
     try {
-      return JSON.parse(this.#platform.utf8Decode(data, 0, data.length))
+      return JSON.parse(utf8Decode(data, 0, data.length))
     } catch {
       const path = JSON.stringify(nodes.pathText(node))
       throw new TreeError('TREE_CORRUPT', `the control table entry ${path} does not hold JSON`)
@@ -176,7 +174,7 @@ export class ControlTable implements ControlView {
       const parent = state.nodes.findParent(path, 0, path.length)
       node = state.createNode(parent, path, 0, path.length, initial)
     }
-    const data = this.#platform.utf8Encode(json)
+    const data = utf8Encode(json)
     state.setData(node, data, 0, data.length, -1)
   }
 

@@ -6,7 +6,8 @@
  * 2. The digest covers path, data, Stat and ACL, and is the same on every tree with the same subtree.
  */
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { crc32 } from '@quorate/protocol/platform/crc32'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { writePersistedStat } from '../snapshot/snapshot-walk.ts'
 import { DigestSum, formatDigest } from '../store/node-digest.ts'
 import { IntField } from '../store/node-store.ts'
@@ -16,7 +17,6 @@ import { comesAfter, isWithin, nodesAfter } from './subtree-order.ts'
 export class SubtreeScan implements NodeTracker {
   #isComplete = false
   readonly #state: TreeState
-  readonly #platform: Platform
   readonly #top: Uint8Array
   readonly #changed: ((path: string) => void) | undefined
   readonly #sum = new DigestSum()
@@ -27,17 +27,11 @@ export class SubtreeScan implements NodeTracker {
   #cursor: Uint8Array | undefined
 
   /** @param changed called during a transaction for each node that the walk has passed and that is created, changed or deleted */
-  constructor(
-    state: TreeState,
-    platform: Platform,
-    top: string,
-    changed: ((path: string) => void) | undefined,
-  ) {
+  constructor(state: TreeState, top: string, changed: ((path: string) => void) | undefined) {
     this.#state = state
-    this.#platform = platform
-    this.#top = platform.utf8Encode(top)
+    this.#top = utf8Encode(top)
     this.#changed = changed
-    this.#acl = new JuteWriter(256, platform)
+    this.#acl = new JuteWriter(256)
     state.trackers = [...(state.trackers ?? []), this]
   }
 
@@ -133,6 +127,6 @@ export class SubtreeScan implements NodeTracker {
     const acl = this.#acl.clear()
     acls.writeVector(acl, nodes.int(node, IntField.aclId))
     const seed = nodes.int(node, IntField.digest) >>> 0
-    return this.#platform.crc32(seed, acl.bytes, 0, acl.position) >>> 0
+    return crc32(seed, acl.bytes, 0, acl.position) >>> 0
   }
 }

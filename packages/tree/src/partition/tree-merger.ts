@@ -7,7 +7,7 @@
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { TxnApplier } from '../apply/txn-applier.ts'
 import type { QuotaManager } from '../quota/quota-manager.ts'
@@ -20,18 +20,16 @@ const sliceNodes = 2_000
 
 export class TreeMerger {
   readonly #state: TreeState
-  readonly #platform: Platform
   readonly #applier: TxnApplier
   readonly #importer: UnitImporter
   readonly #reader: JuteReader
 
-  constructor(state: TreeState, quotas: QuotaManager, platform: Platform) {
+  constructor(state: TreeState, quotas: QuotaManager) {
     const observer = { operationApplied() {} }
     this.#state = state
-    this.#platform = platform
-    this.#applier = new TxnApplier({ state, quotas, platform, observer, watches: new WatchTable() })
+    this.#applier = new TxnApplier({ state, quotas, observer, watches: new WatchTable() })
     this.#importer = new UnitImporter(state, quotas)
-    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform, lengthMax: 0x7fff_ffff })
+    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { lengthMax: 0x7fff_ffff })
   }
 
   /**
@@ -53,7 +51,7 @@ export class TreeMerger {
   endSession(session: SessionId, zxid: Zxid, isHeld: (path: string) => boolean): void {
     const state = this.#state
     const moment = { sessionHigh: 0, sessionLow: 0, cxid: 0, zxid, timeMs: 0 }
-    const body = new JuteWriter(256, this.#platform)
+    const body = new JuteWriter(256)
     for (const path of Array.from(state.ephemeralsOf(session), (at) => state.nodes.pathText(at))) {
       if (!isHeld(path)) continue
       body.clear().writeString(path)
@@ -67,7 +65,7 @@ export class TreeMerger {
   /** Deletes everything below the unit's top node, and yields after each slice. The parent's Stat does not change. */
   *clear(unit: string): Generator<undefined, void, undefined> {
     const { nodes } = this.#state
-    const path = this.#platform.utf8Encode(unit)
+    const path = utf8Encode(unit)
     for (;;) {
       const top = nodes.find(path, 0, path.length)
       if (top === absent || nodes.int(top, IntField.childCount) === 0) return
@@ -78,6 +76,6 @@ export class TreeMerger {
 
   /** Imports a page of the unit's nodes with their Stats. */
   import(unit: string, page: Uint8Array): void {
-    this.#importer.import(this.#platform.utf8Encode(unit), page)
+    this.#importer.import(utf8Encode(unit), page)
   }
 }

@@ -2,7 +2,7 @@
  * Keeps the quota table in sync with the tree's limits and stats nodes, and tracks usage as other nodes change. Every server writes the
  * usage directly into the stats nodes, without a transaction, a new version or a watch event.
  */
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { descendantsOf } from '../store/child-lists.ts'
 import { absent, IntField, LongField } from '../store/node-store.ts'
 import {
@@ -19,18 +19,12 @@ import type { TreeState } from '../store/tree-state.ts'
 
 export class QuotaManager {
   readonly #state: TreeState
-  readonly #platform: Platform
   readonly #table = new QuotaTable()
   /** Called when a soft limit is exceeded. The write is not refused. */
   readonly #softQuotaExceeded: (quota: Quota) => void
 
-  constructor(
-    state: TreeState,
-    platform: Platform,
-    softQuotaExceeded: (quota: Quota) => void = () => {},
-  ) {
+  constructor(state: TreeState, softQuotaExceeded: (quota: Quota) => void = () => {}) {
     this.#state = state
-    this.#platform = platform
     this.#softQuotaExceeded = softQuotaExceeded
   }
 
@@ -112,7 +106,7 @@ export class QuotaManager {
   /** Recounts the usage of the quotas at and below `top`, after that subtree was imported or purged. */
   recountWithin(top: Uint8Array): void {
     if (this.#table.size === 0) return
-    const below = this.#platform.utf8Decode(top, 0, top.length)
+    const below = utf8Decode(top, 0, top.length)
     for (const path of this.#loadLimits(below)) this.#recount(path)
   }
 
@@ -152,7 +146,7 @@ export class QuotaManager {
   #writeStats(quota: Quota): void {
     const node = this.#statsNode(quota.path)
     if (node === absent || quota.use === undefined) return
-    const text = this.#platform.utf8Encode(formatQuotaText(quota.use))
+    const text = utf8Encode(formatQuotaText(quota.use))
     this.#state.setData(node, text, 0, text.length, -1)
   }
 
@@ -163,7 +157,7 @@ export class QuotaManager {
 
   #readText(node: number): QuotaText | undefined {
     const data = this.#state.nodes.dataCopy(node) ?? new Uint8Array(0)
-    return parseQuotaText(this.#platform.utf8Decode(data, 0, data.length))
+    return parseQuotaText(utf8Decode(data, 0, data.length))
   }
 
   #dataLength(node: number): number {
@@ -171,7 +165,7 @@ export class QuotaManager {
   }
 
   #find(path: string): number {
-    const bytes = this.#platform.utf8Encode(path)
+    const bytes = utf8Encode(path)
     return this.#state.nodes.find(bytes, 0, bytes.length)
   }
 }

@@ -4,7 +4,6 @@
  * data, because loading the tree parses it.
  */
 import type { Acl } from '@quorate/protocol/client/acl'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isWithin } from '../partition/subtree-order.ts'
 import { controlPath } from '../prepare/reserved-paths.ts'
@@ -25,9 +24,9 @@ export class SnapshotCheck implements TreeLoader {
   #structure: TreeLoader | undefined
   #freeBytes: number
 
-  constructor(platform: Platform, structureBytesMax: number = 256 * 1_048_576) {
-    this.#digester = new NodeDigester(platform)
-    this.#structure = new Tree({ platform, extendedTypesEnabled: true }).loader()
+  constructor(structureBytesMax: number = 256 * 1_048_576) {
+    this.#digester = new NodeDigester()
+    this.#structure = new Tree({ extendedTypesEnabled: true }).loader()
     this.#freeBytes = structureBytesMax
   }
 

@@ -11,7 +11,7 @@
  */
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { absent, IntField, LongField, type NodeStore, rootNode } from '../store/node-store.ts'
 import type { OutcomeTable } from '../outcomes/outcome-table.ts'
@@ -36,20 +36,18 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
   readonly #ahead: JuteWriter
   /** What has overflowed from `#ahead`, and precedes it. */
   readonly #blocks: Uint8Array[] = []
-  readonly #platform: Platform
   /** The node that comes next in pre-order. */
   #cursor: number = rootNode
   #unwrittenCount: number
   #isWalking = true
   #isClosed = false
 
-  constructor(state: TreeState, outcomes: OutcomeTable, platform: Platform) {
+  constructor(state: TreeState, outcomes: OutcomeTable) {
     assertInvariant(state.walk === undefined, 'a tree has at most one open snapshot')
     this.#state = state
-    this.#platform = platform
     this.#unwrittenCount = state.nodes.count
     this.#number = ++state.walkNumber
-    this.#ahead = new JuteWriter(aheadBytesMin, platform)
+    this.#ahead = new JuteWriter(aheadBytesMin)
     this.zxid = state.lastZxid
     this.digest = { high: state.digest.high, low: state.digest.low }
     this.outcomes = outcomes.openImage()
@@ -62,7 +60,7 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
     const block = this.#blocks.shift()
     if (block !== undefined) {
       writer.writeBytes(block)
-      this.#platform.discard?.(block)
+      threadHooks.discard(block)
       return true
     }
     const start = writer.position
@@ -115,7 +113,7 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
     const length = nodes.int(node, IntField.dataLength)
     if (length < discardedBytesMin) return
     const at = nodes.dataOffset(node)
-    this.#platform.discard?.(nodes.dataChunk(node).subarray(at, at + length))
+    threadHooks.discard(nodes.dataChunk(node).subarray(at, at + length))
   }
 
   renumbered(from: number, to: number): void {

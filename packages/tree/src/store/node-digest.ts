@@ -9,8 +9,8 @@
  */
 import type { StatPersisted } from '@quorate/protocol/client/stat'
 import { highHalf, lowHalf } from '@quorate/protocol/jute/bytes'
-import { crc32OfWords } from '@quorate/protocol/platform/checksums'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { crc32 } from '@quorate/protocol/platform/crc32'
+import { crc32OfWords } from '@quorate/protocol/platform/short-crc32'
 import type { DigestHalves } from '../snapshot/snapshot-image.ts'
 import { viewSlackBytes } from './view-slack.ts'
 
@@ -21,20 +21,15 @@ export interface DigestedStat extends Omit<StatPersisted, 'ephemeralOwner'> {
 }
 
 export class NodeDigester {
-  readonly #platform: Platform
   readonly #stat = new DataView(new ArrayBuffer(60 + viewSlackBytes))
 
-  constructor(platform: Platform) {
-    this.#platform = platform
-  }
-
   pathCrc(bytes: Uint8Array, start: number, end: number): number {
-    return end - start <= 1 ? 0 : this.#platform.crc32(0, bytes, start, end)
+    return end - start <= 1 ? 0 : crc32(0, bytes, start, end)
   }
 
   /** Continues {@link pathCrc} over the data; null data (`end < start`) counts as none. */
   contentCrc(pathCrc: number, bytes: Uint8Array, start: number, end: number): number {
-    return end <= start ? pathCrc : this.#platform.crc32(pathCrc, bytes, start, end)
+    return end <= start ? pathCrc : crc32(pathCrc, bytes, start, end)
   }
 
   digest(contentCrc: number, node: DigestedStat): number {

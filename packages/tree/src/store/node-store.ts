@@ -8,8 +8,10 @@
  */
 import { lastSlash } from '@quorate/protocol/client/path'
 import { spanEquals, writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ByteSlab } from './byte-slab.ts'
 import { setLong } from './node-digest.ts'
@@ -70,7 +72,6 @@ export const rootNode = 0
 export class NodeStore {
   readonly slab: ByteSlab = new ByteSlab()
   readonly #index: PathIndex
-  readonly #platform: Platform
   #stepCount = 0
   readonly #ints: Int32Array[] = []
   readonly #longs: Float64Array[] = []
@@ -89,9 +90,8 @@ export class NodeStore {
   #firstDeferred = absent
   #prefetched = 0
 
-  constructor(platform: Platform) {
+  constructor() {
     keepPathHash()
-    this.#platform = platform
     this.#index = new PathIndex({
       hasPath: (node, bytes, start, end) => this.#hasPath(node, bytes, start, end),
     })
@@ -204,10 +204,10 @@ export class NodeStore {
     if (growth !== 0) this.#growSubtrees(node, growth)
   }
 
-  /** Call it for each node or operation of a long computation. See `Platform.progressed`, which reads a clock. */
+  /** Call it for each node or operation of a long computation. See `ThreadHooks.progressed`, which reads a clock. */
   progressed(): void {
     this.#stepCount = (this.#stepCount + 1) % 16
-    if (this.#stepCount === 0) this.#platform.progressed?.()
+    if (this.#stepCount === 0) threadHooks.progressed()
   }
 
   /** Called before a field of the node changes. Only a cache needs to know. */
@@ -224,11 +224,7 @@ export class NodeStore {
 
   pathText(node: number): string {
     const at = this.pathOffset(node)
-    return this.#platform.utf8Decode(
-      this.pathChunk(node),
-      at,
-      at + this.int(node, IntField.pathLength),
-    )
+    return utf8Decode(this.pathChunk(node), at, at + this.int(node, IntField.pathLength))
   }
 
   pathStartsWith(node: number, prefix: Uint8Array): boolean {
@@ -399,7 +395,7 @@ export class NodeStore {
     const after = Math.max(0, length)
     const oldRef = this.int(node, IntField.dataRef)
     if (before === after && oldRef !== 0) {
-      this.#platform.copy(bytes, start, end, this.slab.chunkOf(oldRef), this.slab.offsetOf(oldRef))
+      copyBytes(bytes, start, end, this.slab.chunkOf(oldRef), this.slab.offsetOf(oldRef))
       return 0
     }
     this.slab.free(oldRef, before)
@@ -445,7 +441,7 @@ export class NodeStore {
 
   #store(bytes: Uint8Array, start: number, end: number): number {
     const ref = this.slab.allocate(end - start)
-    this.#platform.copy(bytes, start, end, this.slab.chunkOf(ref), this.slab.offsetOf(ref))
+    copyBytes(bytes, start, end, this.slab.chunkOf(ref), this.slab.offsetOf(ref))
     return ref
   }
 

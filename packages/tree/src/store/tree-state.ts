@@ -3,7 +3,6 @@
  * open snapshot consistent.
  */
 import type { Acl } from '@quorate/protocol/client/acl'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { type SessionId, sessionIdOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { AclTable } from '../acl/acl-table.ts'
 import { DigestSum, isBelowSystemRoot, NodeDigester } from './node-digest.ts'
@@ -68,16 +67,12 @@ export class TreeState {
   /** Where {@link nodeDigest} gathers a node's fields. */
   readonly #digested = new PendingNode()
 
-  constructor(
-    platform: Platform,
-    extendedTypesEnabled: boolean,
-    parts: NodeParts = memoryParts(platform),
-  ) {
+  constructor(extendedTypesEnabled: boolean, parts: NodeParts = memoryParts()) {
     this.nodes = parts.nodes
     this.lists = parts.lists
     this.owners = parts.owners
-    this.control = new ControlTable(this, platform)
-    this.digester = new NodeDigester(platform)
+    this.control = new ControlTable(this)
+    this.digester = new NodeDigester()
     this.extendedTypesEnabled = extendedTypesEnabled
   }
 
@@ -284,7 +279,7 @@ export class TreeState {
   }
 }
 
-function memoryParts(platform: Platform): NodeParts {
-  const nodes = new OrderedNodeStore(platform)
+function memoryParts(): NodeParts {
+  const nodes = new OrderedNodeStore()
   return { nodes, lists: new OrderedChildLists(nodes), owners: new MemoryOwnerIndex(nodes) }
 }

@@ -2,7 +2,7 @@
  * The paths of a table of watches, each stored once, outside the JavaScript heap. A path is identified by the ref of its block, which
  * holds the fields of {@link PathField} and then its bytes.
  */
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 import { ByteSlab } from '../store/byte-slab.ts'
 import { absent } from '../store/node-store.ts'
 import { keepPathHash } from '../store/path-hash.ts'
@@ -69,7 +69,7 @@ export class WatchedPaths {
   add(hash: number, bytes: Uint8Array, start: number, end: number): number {
     const slab = this.#slab
     const path = slab.allocate(headerBytes + end - start) | 0
-    purePlatform.copy(bytes, start, end, slab.chunkOf(path), slab.offsetOf(path) + headerBytes)
+    copyBytes(bytes, start, end, slab.chunkOf(path), slab.offsetOf(path) + headerBytes)
     this.set(path, PathField.length, end - start)
     this.set(path, PathField.hash, hash)
     this.set(path, PathField.firstWatch, absent)
@@ -95,7 +95,7 @@ export class WatchedPaths {
     }
     const copy = new Uint8Array(this.#copyPool, this.#copiedBytes, length)
     const at = this.#slab.offsetOf(path) + headerBytes
-    purePlatform.copy(this.#slab.chunkOf(path), at, at + length, copy, 0)
+    copyBytes(this.#slab.chunkOf(path), at, at + length, copy, 0)
     this.#copiedBytes += length
     return copy
   }

@@ -9,7 +9,6 @@ import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { TreeLoader } from '../../src/snapshot/snapshot-image.ts'
 import { StoreBuilder } from '../../src/stored/build/store-builder.ts'
@@ -31,7 +30,7 @@ import { openList, step } from '../tree-steps.ts'
 
 /** A tree whose digests may be wrong for a while: it has effects of transactions that it has not seen yet. */
 function lenientTree(): Tree {
-  return createTree({ platform: purePlatform, extendedTypesEnabled: true })
+  return createTree({ extendedTypesEnabled: true })
 }
 
 /** Walks a tree as Apache does: a node is copied with the names of its children, then these one by one, if they are still there. */
@@ -76,7 +75,7 @@ const targets: Record<string, () => readonly [TreeLoader, () => Tree]> = {
     return [tree.loader(), () => tree]
   },
   'in a store'() {
-    const options = { platform: purePlatform, extendedTypesEnabled: true }
+    const options = { extendedTypesEnabled: true }
     const store = new MemoryStoreDirectory().create()
     const builder = new StoreBuilder(store, options)
     const open = (): Tree => {

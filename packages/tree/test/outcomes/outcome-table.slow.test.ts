@@ -3,7 +3,6 @@ import { describe, test } from 'node:test'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol/txn/zxid'
 import { Tree } from '../../src/tree.ts'
@@ -83,7 +82,7 @@ describe('OutcomeTable', () => {
   })
 
   test('a multi of a session that had moved was never applied, although an Apache leader fails it per operation', () => {
-    const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
+    const tree = new Tree({ extendedTypesEnabled: true })
     tree.createSystemNodes()
     const txns = [ErrorCode.SessionMoved, ErrorCode.RuntimeInconsistency].map((err) => ({
       type: OpCode.error,
@@ -291,7 +290,7 @@ describe('OutcomeTable against a model', () => {
 })
 
 test('a session that is closed without having written leaves no outcome', () => {
-  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: false })
+  const tree = new Tree({ extendedTypesEnabled: false })
   tree.createSystemNodes()
   const type = OpCode.closeSession
   const header = { clientId: one, cxid: 7, zxid: 1, time: 0, type }

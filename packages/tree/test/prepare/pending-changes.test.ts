@@ -4,7 +4,6 @@ import { type Acl, Perms } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { PendingChanges } from '../../src/prepare/pending-changes.ts'
 import { TreeState } from '../../src/store/tree-state.ts'
@@ -27,7 +26,7 @@ class SharedBuffer {
 }
 
 test('a multi that is rolled back leaves no node, even if the buffers of its names are reused', () => {
-  const state = new TreeState(purePlatform, true)
+  const state = new TreeState(true)
   const changes = new PendingChanges(state)
   const buffer = new SharedBuffer()
   const aclId = state.acls.intern(acl(1))
@@ -43,7 +42,7 @@ test('a multi that is rolled back leaves no node, even if the buffers of its nam
 })
 
 test('an ACL that only a rolled-back multi used is released', () => {
-  const state = new TreeState(purePlatform, true)
+  const state = new TreeState(true)
   const changes = new PendingChanges(state)
   const buffer = new SharedBuffer()
   for (let i = 0; i < 100; i++) {
@@ -79,7 +78,7 @@ test('the ACLs of proposals in flight at the end of a term are released in the n
 })
 
 test('reused objects do not retain megabyte-sized names', () => {
-  const state = new TreeState(purePlatform, true)
+  const state = new TreeState(true)
   const changes = new PendingChanges(state)
   const long = new Uint8Array(1_000_000).fill(0x61)
   changes.beginRequest()

@@ -6,10 +6,10 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
+import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
 import type { SnapshotImage } from '../../src/snapshot/snapshot-image.ts'
 import { Tree } from '../../src/tree.ts'
 import * as fc from 'fast-check'
@@ -241,10 +241,11 @@ test('a tree deeper than the stack can be changed during an image, and deleted b
   assert.equal(tree.znodes.count, 1)
 })
 
-test('large values that are deleted ahead of the walk are held once, and written in bounded slices', () => {
+test('large values that are deleted ahead of the walk are held once, and written in bounded slices', (t) => {
   let discardedBytes = 0
   const discard = (array: Uint8Array): void => void (discardedBytes += array.fill(0xee).length)
-  const tree = new Tree({ platform: { ...purePlatform, discard }, extendedTypesEnabled: true })
+  t.mock.method(threadHooks, 'discard', discard)
+  const tree = new Tree({ extendedTypesEnabled: true })
   tree.createSystemNodes()
   const run = new Run(tree)
   const paths = Array.from({ length: 300 }, (_, i) => `/${i}`)

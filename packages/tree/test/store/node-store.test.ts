@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { stat } from '@quorate/protocol/client/stat'
 import { decode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import * as fc from 'fast-check'
 import { absent, IntField, LongField, NodeStore, rootNode } from '../../src/store/node-store.ts'
@@ -14,7 +13,7 @@ interface ModelNode {
 
 /** A store beside a map of plain objects that does the same. */
 class Fixture {
-  readonly store = new NodeStore(purePlatform)
+  readonly store = new NodeStore()
   readonly model = new Map<string, ModelNode>()
 
   constructor() {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { absent } from '../../src/store/node-store.ts'
 import { OrderedChildLists, OrderedNodeStore } from '../../src/store/ordered-children.ts'
@@ -16,7 +15,7 @@ class CountingStore extends OrderedNodeStore {
 }
 
 class Parent {
-  readonly nodes = new CountingStore(purePlatform)
+  readonly nodes = new CountingStore()
   readonly nodesByName = new Map<string, number>()
   readonly #lists = new OrderedChildLists(this.nodes)
   readonly #root = this.#add(absent, '/')

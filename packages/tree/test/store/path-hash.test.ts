@@ -1,7 +1,6 @@
 // Runs in a process of its own, because the first store fixes the seed.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { pathHash, seedPathHash } from '../../src/store/path-hash.ts'
 import { NodeStore } from '../../src/store/node-store.ts'
@@ -18,7 +17,7 @@ test('the seed decides which paths collide, and a store fixes it', () => {
   seedPathHash(0x1234_5678)
   assert.notEqual(hashOf(path), hashOf(twin))
   const kept = hashOf(path)
-  assert.ok(new NodeStore(purePlatform))
+  assert.ok(new NodeStore())
   seedPathHash(0x8765_4321)
   assert.equal(hashOf(path), kept, 'a store would not find its nodes any more')
 })

@@ -3,20 +3,18 @@ import { test } from 'node:test'
 import { openAcl } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
 import { Tree } from '../../src/tree.ts'
 import { assertSameTree, findNode, Leader, nodeStoreOf } from '../tree-fixture.ts'
 import { people, sessions } from '../tree-steps.ts'
 
-test('a tree frees the memory of deleted nodes while it changes and a snapshot is open', () => {
+test('a tree frees the memory of deleted nodes while it changes and a snapshot is open', (t) => {
   let freedBytes = 0
-  const platform = {
-    ...purePlatform,
-    discard: ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
-      void (freedBytes += new Uint8Array(buffer, byteOffset, byteLength).fill(0xee).length),
-  }
-  const trees = [0, 1].map(() => new Tree({ platform, extendedTypesEnabled: true }))
+  t.mock.method(threadHooks, 'discard', ({ buffer, byteOffset, byteLength }: ArrayBufferView) => {
+    freedBytes += new Uint8Array(buffer, byteOffset, byteLength).fill(0xee).length
+  })
+  const trees = [0, 1].map(() => new Tree({ extendedTypesEnabled: true }))
   const [tree, twin] = trees
   for (const each of trees) each.createSystemNodes()
   const leaders = trees.map((each) => new Leader(each))
@@ -76,7 +74,7 @@ test('a tree frees the memory of deleted nodes while it changes and a snapshot i
 })
 
 function filledTree(valueBytes: number) {
-  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   tree.createSystemNodes()
   const nodes = nodeStoreOf(tree)
   const value = new Uint8Array(valueBytes)

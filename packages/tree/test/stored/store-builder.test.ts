@@ -5,7 +5,6 @@ import { test } from 'node:test'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { OutcomeImage } from '../../src/outcomes/outcome-walk.ts'
 import { SnapshotCheck } from '../../src/snapshot/snapshot-check.ts'
@@ -36,7 +35,7 @@ import {
 } from '../tree-fixture.ts'
 import { openList, step } from '../tree-steps.ts'
 
-const options = { platform: purePlatform, extendedTypesEnabled: true, pageNodes: 2 }
+const options = { extendedTypesEnabled: true, pageNodes: 2 }
 
 function bytesOf(image: SnapshotImage | OutcomeImage): Uint8Array {
   const writer = new JuteWriter()
@@ -154,7 +153,7 @@ test('a random tree survives a store, even if it changes while its snapshot is w
       build((builder) => load(image, builder)),
       expected,
     )
-    const check = new SnapshotCheck(purePlatform, 1_000)
+    const check = new SnapshotCheck(1_000)
     load(expected.openImage(), check)
     assert.equal(digestOf(check.digest), digestOf(expected.digest))
   })
@@ -221,7 +220,7 @@ test('a duplicate node and a missing parent are refused', () => {
     const fill = (loader: TreeLoader): void =>
       loadEdited(treeOf(['/a', '/a/b']), loader, (path) => (path === '/a' ? copies : 1))
     assert.throws(() => build(fill), { code: 'TREE_CORRUPT', message })
-    assert.throws(() => fill(new SnapshotCheck(purePlatform)), { code: 'TREE_CORRUPT', message })
+    assert.throws(() => fill(new SnapshotCheck()), { code: 'TREE_CORRUPT', message })
   }
 })
 

@@ -1,7 +1,7 @@
 /** `/v1/access`: users, grants and revocations. */
 import { randomBytes } from 'node:crypto'
 import { formatTime } from '@quorate/protocol/platform/message-parts'
-import { digestId } from '@quorate/protocol/client/digest-auth'
+import { digestIdBy } from '@quorate/protocol/client/digest-auth'
 import type { AccessRules, Password } from '@quorate/replica/access/access-rules'
 import { replicaOptionsOf } from '@quorate/server/lifecycle/server-options'
 import { saslKeyOf } from '@quorate/security/sasl/user-sasl'
@@ -70,12 +70,12 @@ function registerGrants(app: AdminApp, context: AdminContext, store: AccessStore
 }
 
 function registerUsers(app: AdminApp, context: AdminContext, store: AccessStore): void {
-  const { platform } = replicaOptionsOf(context.config)
+  const { digestHash } = replicaOptionsOf(context.config)
   const newPassword = (name: string, given: string | undefined) => {
     const text = given ?? generatePassword()
     const password: Password = {
       tag: randomBytes(6).toString('hex'),
-      digest: digestId(`${name}:${text}`, platform),
+      digest: digestIdBy(digestHash, `${name}:${text}`),
       saslKey: saslKeyOf(name, text),
     }
     const warnings = passwordWarnings(text.replaceAll(/\s/g, ' '), 'this change')

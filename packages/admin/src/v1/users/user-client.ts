@@ -24,7 +24,7 @@ export function userClient(
       return { send() {}, close: () => clearImmediate(refusal) }
     },
   }
-  const { clock, random, platform } = realTimeWorld
+  const { clock, random } = realTimeWorld
   return new ZooKeeper(
     'in-process',
     {
@@ -35,6 +35,6 @@ export function userClient(
       deadlineMs,
       requestBytesMax: context.config.juteMaxBuffer,
     },
-    { transport, clock, random, platform },
+    { transport, clock, random },
   )
 }

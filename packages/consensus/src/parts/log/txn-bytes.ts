@@ -4,7 +4,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
 import { encode } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { decodeTxnBody, txn, txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { counterOf, epochOf, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 
@@ -34,7 +34,7 @@ export function membershipTextIn(
     return undefined
   const body = decodeTxnBody(OpCode.reconfig, new JuteReader(bytes, start + txnHeaderLength, end))
   if (body.type !== OpCode.reconfig || body.data === null) return undefined
-  return purePlatform.utf8Decode(body.data, 0, body.data.length)
+  return utf8Decode(body.data, 0, body.data.length)
 }
 
 /** The entry with which a Raft leader starts its term: an error transaction of session 0, which changes nothing and which Apache ZooKeeper can load. */

@@ -15,7 +15,6 @@ import { type ElectionHello, encodeElectionHello } from '@quorate/protocol/peer/
 import type { ElectionRefusal } from '@quorate/protocol/peer/election-refusal'
 import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import { type Platform, purePlatform } from '@quorate/protocol/platform/platform'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type {
@@ -66,7 +65,6 @@ export interface ElectionConnectionsParameters {
   /** A connection to a server has ended without this object closing it. */
   readonly lost: (serverId: number) => void
   readonly report: (report: ZabReport) => void
-  readonly platform?: Platform
 }
 
 interface Peer {
@@ -90,7 +88,6 @@ interface Attempt {
 export class ElectionConnections implements ElectionTransport {
   readonly #parameters: ElectionConnectionsParameters
   readonly #serverId: number
-  readonly #platform: Platform
   readonly #peerById = new Map<number, Peer>()
   readonly #handshakes = new Map<ElectionLink, Appointment>()
   readonly #owner: ElectionLinkOwner
@@ -100,7 +97,6 @@ export class ElectionConnections implements ElectionTransport {
   constructor(parameters: ElectionConnectionsParameters) {
     this.#parameters = parameters
     this.#serverId = parameters.serverId
-    this.#platform = parameters.platform ?? purePlatform
     this.#owner = {
       introduced: (link, hello) => this.#introduced(link, hello),
       notified: ({ peerId }, notification) => this.#notified(peerId!, notification),
@@ -174,7 +170,7 @@ export class ElectionConnections implements ElectionTransport {
   }
 
   #linkOf(link: PeerLink, peerId: number | undefined): ElectionLink {
-    return new ElectionLink({ link, owner: this.#owner, peerId, platform: this.#platform })
+    return new ElectionLink({ link, owner: this.#owner, peerId })
   }
 
   #endHandshake(link: ElectionLink): void {

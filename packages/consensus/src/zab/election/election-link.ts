@@ -20,7 +20,6 @@ import {
   encodeNotification,
   type Notification,
 } from '@quorate/protocol/peer/notification'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 
 export interface ElectionLinkOwner {
@@ -39,23 +38,20 @@ export interface ElectionLinkParameters {
   readonly owner: ElectionLinkOwner
   /** The server that was dialled. Undefined if the peer dialled, in which case its initial message comes first. */
   readonly peerId: number | undefined
-  readonly platform: Platform
 }
 
 export class ElectionLink implements PeerLinkListener {
   readonly #link: PeerLink
   readonly #owner: ElectionLinkOwner
-  readonly #platform: Platform
   readonly #splitter = new ElectionFrameSplitter()
   #hello: ElectionHelloReader | undefined
   #isClosed = false
   /** The peer's server ID, once known. */
   peerId: number | undefined
 
-  constructor({ link, owner, peerId, platform }: ElectionLinkParameters) {
+  constructor({ link, owner, peerId }: ElectionLinkParameters) {
     this.#link = link
     this.#owner = owner
-    this.#platform = platform
     this.peerId = peerId
     this.#hello = peerId === undefined ? new ElectionHelloReader() : undefined
   }
@@ -119,7 +115,7 @@ export class ElectionLink implements PeerLinkListener {
 
   #take(bytes: Uint8Array, start: number, end: number): void {
     if (this.#isClosed) return
-    const notification = decodeNotification(bytes, start, end, this.#platform)
+    const notification = decodeNotification(bytes, start, end)
     if (isElectionRefusal(notification)) this.#owner.refused(this, notification)
     else this.#owner.notified(this, notification)
   }

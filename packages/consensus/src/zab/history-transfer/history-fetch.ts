@@ -9,7 +9,7 @@
  */
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { formatZxid, makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../../log-codes/log-codes.ts'
@@ -94,7 +94,7 @@ export class HistoryFetch {
       return handler.channel.beginRaw()
     }
     const isLast = type === PacketType.newLeader && zxid === makeZxid(currentEpoch, 0) && start >= 0
-    if (this.#hasSnapshot && isLast) return this.#finish(purePlatform.utf8Decode(bytes, start, end))
+    if (this.#hasSnapshot && isLast) return this.#finish(utf8Decode(bytes, start, end))
     this.#fail(`it sent an unexpected packet (type ${type}, zxid 0x${formatZxid(zxid)})`)
   }
 

@@ -1,7 +1,7 @@
 /** A learner's answer to FETCHHISTORY: a snapshot of its whole history, then its currentEpoch and last seen configuration. */
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Appointment } from '../../engine/peer-link.ts'
@@ -39,7 +39,7 @@ export class HistorySender {
       if (isSimulated()) assertInvariant(window.head === undefined, 'the whole history is sent')
       feed.send(PacketType.snap, image.zxid)
       feed.awaitBulkTransfer()
-      const lastSeen = purePlatform.utf8Encode(memberships.lastSeen.text)
+      const lastSeen = utf8Encode(memberships.lastSeen.text)
       feed.send(PacketType.newLeader, makeZxid(history.currentEpoch, 0), lastSeen)
       feed.begin({ kind: 'image', image, hasTail: true })
     })

@@ -1,7 +1,7 @@
 /** Executes a learner's synchronisation plan: sends the history that it lacks, up to NEWLEADER. Used by leaders and observer masters. */
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LearnerHandler } from './learner-handler.ts'
@@ -185,7 +185,7 @@ export class LearnerSync {
     handler.syncedTo = Math.max(after, window.lastDelivered)
     handler.beginPhase('syncing')
     if (handler.isQuorate) this.#sendOutstanding(handler)
-    const membership = purePlatform.utf8Encode(ports.memberships.lastSeen.text)
+    const membership = utf8Encode(ports.memberships.lastSeen.text)
     handler.feed.send(PacketType.newLeader, makeZxid(this.#epoch, 0), membership)
     if (!handler.isQuorate) this.#sendOutstanding(handler)
   }

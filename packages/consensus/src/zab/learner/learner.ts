@@ -8,7 +8,7 @@
  */
 import { decodeDataHolders, PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
-import { purePlatform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { epochOf, makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { transferLimitsOf } from '../../engine/transfer-limits.ts'
@@ -413,9 +413,7 @@ export class Learner implements ChannelOwner {
     if (this.leavesRefusedPeer()) return
     this.#isLeaderBefore35 = start < 0
     if (start >= 0 && end > start) {
-      this.#membership.announced = this.#history.recordProposed(
-        purePlatform.utf8Decode(bytes, start, end),
-      )
+      this.#membership.announced = this.#history.recordProposed(utf8Decode(bytes, start, end))
       if (this.#life.isOver) return
     }
     this.#epoch.acceptHistory(() => {

@@ -11,7 +11,6 @@ import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import type { Member } from '@quorate/consensus/quorum/member'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
-import { nativePlatform } from '@quorate/server/platform/native-platform'
 import { membershipFileName } from '@quorate/config/membership/membership-files'
 import { GroupDirectories } from '@quorate/server/storage/group-directories'
 import { toolDisk } from '../../files/tool-disk.ts'
@@ -40,7 +39,7 @@ export function patternsOf(servers: readonly Survivor[]): UnitPatterns {
 
 /** The state of a replica's history. It reads the whole history again. */
 export function outlineOf(replica: Survivor, patterns: UnitPatterns): GroupOutline {
-  const outline = new GroupOutline(patterns, nativePlatform)
+  const outline = new GroupOutline(patterns)
   const { problem } = surveyTransactions(toolDisk, replica, outline)
   if (problem === undefined) return outline
   throw damaged({ ...replica, history: { ...replica.history, problem } })

@@ -54,10 +54,9 @@ function mayNeedStore({ disk, dataDirectory, store }: MigrationOptions): boolean
 }
 
 function writeInSlices({ storage, store }: OpenStore, options: MigrationOptions, done: Done): void {
-  const { disk, dataDirectory, platform, snapshotOptions, pauseLoad } = options
+  const { disk, dataDirectory, snapshotOptions, pauseLoad } = options
   const image = new StoredImage(storage.openView())
   const writer = new SnapshotWriter(disk, versionDirectory(dataDirectory), image, {
-    ...(platform && { platform }),
     ...snapshotOptions,
     // A fuzzy tree has no valid digest. The zxid section is omitted too, because Apache ZooKeeper would misread it as the digest.
     ...(image.exactZxid > image.zxid && { writesDigest: false, writesLastZxid: false }),

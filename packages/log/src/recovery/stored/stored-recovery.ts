@@ -251,7 +251,7 @@ class StoredRecoveryRun {
   }
 
   *#replay(log: Recovery): SlicedLoad<void> {
-    const { disk, dataDirectory, logDirectory, platform, expectedZxids } = this.#options
+    const { disk, dataDirectory, logDirectory, expectedZxids } = this.#options
     const { tree, storage } = this.#open!
     if (tree.znodes.count === 0) throw new Error('it contains no nodes')
     const after = tree.lastZxid
@@ -270,7 +270,6 @@ class StoredRecoveryRun {
       directory,
       after,
       expectedZxids,
-      ...(platform && { platform }),
     })
     try {
       for (let sliceEnd = this.#sliceBytes; reader.zxid < lastZxid && reader.next();) {

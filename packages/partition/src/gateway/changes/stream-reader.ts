@@ -253,7 +253,7 @@ export class StreamReader {
     group: GroupId,
     part: ListingArgs['part'],
   ): Task<ChangeQueries['readChanges']['result'] | undefined> {
-    const { placement, environment, changeFeeds } = this.#parts.session.shared
+    const { placement, changeFeeds } = this.#parts.session.shared
     const { path, scope, isAboveUnits } = this.subject
     const cursor = this.#cursor!
     const { positions, listed } = cursor
@@ -282,8 +282,7 @@ export class StreamReader {
       return undefined
     }
     const { payload, stop } = result
-    const { platform } = environment
-    const page = changePage.decode(new JuteReader(payload, 0, payload.length, { platform }))
+    const page = changePage.decode(new JuteReader(payload, 0, payload.length))
     if (page.status !== ChangeStatus.ok) {
       pass.note(page.status)
       pass.refusalFlags = page.flags

@@ -188,7 +188,7 @@ export class ClientOutput {
   }
 
   pushChanges(pushed: PushedChangePage): void {
-    const frame = new JuteWriter(256, this.#shared.environment.platform)
+    const frame = new JuteWriter(256)
     replyHeader.encode(frame, { xid: Xid.changes, zxid: -1, err: ErrorCode.Ok })
     pushedChangePage.encode(frame, pushed)
     this.#connection.countReply(4 + frame.position)

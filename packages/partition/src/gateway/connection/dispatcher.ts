@@ -170,8 +170,8 @@ export class Dispatcher {
   }
 
   passEvent(lane: GroupLane, bytes: Uint8Array, start: number, end: number): void {
-    const { patterns, environment } = this.#session.shared
-    const path = eventPathOf(bytes, start, end, environment.platform)
+    const { patterns } = this.#session.shared
+    const path = eventPathOf(bytes, start, end)
     const kinds = kindsFiredBy(eventTypeOf(bytes, start))
     this.#freshness.eventReleased(lane)
     lane.watches.remove({ unit: patterns.unitOf(path), path, kinds })

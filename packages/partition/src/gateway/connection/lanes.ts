@@ -64,7 +64,6 @@ export class Lanes {
     this.#watchParts = {
       connection,
       table: shared.watchTable,
-      platform: shared.environment.platform,
     }
     this.#tasks = tasks
     this.#events = events

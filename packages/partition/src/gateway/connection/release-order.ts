@@ -220,9 +220,9 @@ export class ReleaseOrder {
   #unitEventOf(held: Held): HeldEvent | undefined {
     if (held.kind !== 'event') return undefined
     const { frame } = held
-    const { patterns, environment } = this.#session.shared
+    const { patterns } = this.#session.shared
     const zxid = readLong(frame, zxidAt)
-    const path = eventPathOf(frame, 0, frame.length, environment.platform)
+    const path = eventPathOf(frame, 0, frame.length)
     const unit = patterns.unitOf(path)
     if (zxid <= 0 || unit === undefined) return undefined
     return { held, unit, zxid, path, type: eventTypeOf(frame, 0) }
@@ -298,8 +298,8 @@ export class ReleaseOrder {
     if (held.kind === 'released') return held.handover.unit
     if (held.kind === 'arrived') return held.arrival.unit
     if (held.kind !== 'event') return undefined
-    const { patterns, environment } = this.#session.shared
-    return patterns.unitOf(eventPathOf(held.frame, 0, held.frame.length, environment.platform))
+    const { patterns } = this.#session.shared
+    return patterns.unitOf(eventPathOf(held.frame, 0, held.frame.length))
   }
 }
 

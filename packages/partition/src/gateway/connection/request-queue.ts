@@ -251,10 +251,12 @@ export class RequestQueue {
 
   /** A reader of the request's record. It is valid until the connection next receives input. */
   bodyOf({ bodyStart, end }: Request): JuteReader {
-    const { platform } = this.#shared.environment
-    return new JuteReader(this.#input.bytes, bodyStart - this.#input.base, end - this.#input.base, {
-      platform,
-    })
+    return new JuteReader(
+      this.#input.bytes,
+      bodyStart - this.#input.base,
+      end - this.#input.base,
+      {},
+    )
   }
 
   operationsOf(request: Request): MultiOperation[] {

@@ -7,7 +7,7 @@ import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
 import type { Codec } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { LaneError } from '../../model/commands.ts'
 
 /** Where the fields of a reply's header start. */
@@ -88,11 +88,6 @@ export function eventTypeOf(bytes: Uint8Array, start: number): number {
 /** The path is an event's last field. */
 export const eventPathAt: number = replyHeaderLength + 12
 
-export function eventPathOf(
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-  platform: Platform,
-): string {
-  return platform.utf8Decode(bytes, start + eventPathAt, end)
+export function eventPathOf(bytes: Uint8Array, start: number, end: number): string {
+  return utf8Decode(bytes, start + eventPathAt, end)
 }

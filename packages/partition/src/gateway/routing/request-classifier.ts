@@ -7,6 +7,7 @@ import { AddWatchMode } from '@quorate/protocol/client/watch-event'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteError } from '@quorate/protocol/jute/jute-error'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { isAnnounced, operationOf } from '@quorate/replica/front/operations'
 import { needsKeeperApi } from '@quorate/replica/keeper/keeper-api'
 import { isKeeperFlagsPath } from '@quorate/replica/keeper/keeper-paths'
@@ -31,11 +32,10 @@ export class RequestClassifier {
 
   constructor(session: ClientSession) {
     const { shared } = session
-    const { platform } = shared.environment
     this.#shared = shared
     this.#session = session
-    this.#finder = new UnitFinder(shared.patterns, platform)
-    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform })
+    this.#finder = new UnitFinder(shared.patterns)
+    this.#reader = new JuteReader(new Uint8Array(0), 0, 0)
   }
 
   /**
@@ -134,12 +134,10 @@ export class RequestClassifier {
     request: Request,
     operations: readonly Pick<MultiOperation, 'type' | 'pathStart' | 'pathEnd'>[],
   ): void {
-    const { patterns, environment } = this.#shared
+    const { patterns } = this.#shared
     const units = operations.map(({ type, pathStart, pathEnd }) => {
       if (!isCreate(type)) return undefined
-      const limited = limitedPath(
-        environment.platform.utf8Decode(this.#reader.bytes, pathStart, pathEnd),
-      )
+      const limited = limitedPath(utf8Decode(this.#reader.bytes, pathStart, pathEnd))
       return limited && patterns.unitOf(limited)
     })
     if (units.every((unit) => unit === undefined)) return
@@ -187,8 +185,7 @@ export class RequestClassifier {
   }
 
   #path(): string {
-    const { platform } = this.#shared.environment
-    return platform.utf8Decode(this.#reader.bytes, this.#pathStart, this.#pathEnd)
+    return utf8Decode(this.#reader.bytes, this.#pathStart, this.#pathEnd)
   }
 }
 

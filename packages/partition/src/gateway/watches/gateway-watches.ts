@@ -2,6 +2,7 @@
  * The watches of a gateway's connections in all groups, as the four-letter words report them. No group is asked, so a watch is absent
  * while it is being handed over. A recursive watch above the units is set in every group, and counts once.
  */
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { WatchesView } from '@quorate/replica/monitoring/inspection'
 import { type GroupId, rootGroup } from '../../model/records.ts'
@@ -12,7 +13,7 @@ export interface WatchingConnection {
   readonly lanes: readonly { readonly group: GroupId; readonly watches: LaneWatches }[]
 }
 
-type SharedTable = Pick<LaneWatchParts, 'table' | 'platform'>
+type SharedTable = Pick<LaneWatchParts, 'table'>
 
 export class GatewayWatches implements WatchesView {
   readonly #connections: Iterable<WatchingConnection>
@@ -84,10 +85,10 @@ export class GatewayWatches implements WatchesView {
   }
 }
 
-function* sessionIdsByPath({ table, platform }: SharedTable): WatchesView['sessionIdsByPath'] {
+function* sessionIdsByPath({ table }: SharedTable): WatchesView['sessionIdsByPath'] {
   for (const [path, watchers] of table.dataWatchersByPath()) {
     const connections = new Set(watchers.map((watcher) => (watcher as UnitWatcher).connection))
-    yield [platform.utf8Decode(path, 0, path.length), Array.from(connections, (it) => it.sessionId)]
+    yield [utf8Decode(path, 0, path.length), Array.from(connections, (it) => it.sessionId)]
   }
 }
 

@@ -5,7 +5,7 @@
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { EventType, WatcherType } from '@quorate/protocol/client/watch-event'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Watcher, WatchKind, WatchTable } from '@quorate/tree/watches/watch-table'
 import type { HandedWatch } from '../../ports/groups.ts'
@@ -70,7 +70,6 @@ export type WatchesByUnit = ReadonlyMap<string, readonly HandedWatch[]>
 export interface LaneWatchParts {
   /** All lanes of a gateway share it, so each path is stored once. Its watchers are {@link UnitWatcher}s, and nothing triggers it. */
   readonly table: WatchTable
-  readonly platform: Platform
   readonly connection: { readonly sessionId: SessionId }
 }
 
@@ -165,8 +164,8 @@ export class LaneWatches {
   has({ unit, path, kinds }: Watch): boolean {
     const watcher = this.#watchersByUnit.get(unit)
     if (watcher === undefined) return false
-    const { table, platform } = this.#parts
-    const bytes = platform.utf8Encode(path)
+    const { table } = this.#parts
+    const bytes = utf8Encode(path)
     return kindForms.some(
       ({ bit, type }) => (kinds & bit) !== 0 && table.has(bytes, 0, bytes.length, watcher, type),
     )
@@ -175,11 +174,11 @@ export class LaneWatches {
   /** Returns whether any of its kinds is new. */
   add({ unit, path, kinds }: Watch): boolean {
     if (this.#isClosed) return false
-    const { table, platform, connection } = this.#parts
+    const { table, connection } = this.#parts
     let watcher = this.#watchersByUnit.get(unit)
     if (watcher === undefined)
       this.#watchersByUnit.set(unit, (watcher = new UnitWatcher(connection)))
-    const bytes = platform.utf8Encode(path)
+    const bytes = utf8Encode(path)
     const before = this.#countedExcess(watcher, path, bytes)
     let isNew = false
     for (const { bit, kind } of kindForms)
@@ -191,8 +190,8 @@ export class LaneWatches {
   remove({ unit, path, kinds }: Watch): void {
     const watcher = this.#watchersByUnit.get(unit)
     if (watcher === undefined) return
-    const { table, platform } = this.#parts
-    const bytes = platform.utf8Encode(path)
+    const { table } = this.#parts
+    const bytes = utf8Encode(path)
     const before = this.#countedExcess(watcher, path, bytes)
     for (const { bit, type } of kindForms)
       if ((kinds & bit) !== 0) table.remove(bytes, 0, bytes.length, watcher, type)
@@ -222,7 +221,7 @@ export class LaneWatches {
   }
 
   #text(path: Uint8Array): string {
-    return this.#parts.platform.utf8Decode(path, 0, path.length)
+    return utf8Decode(path, 0, path.length)
   }
 
   /** The path's share of {@link longPathLength}. */

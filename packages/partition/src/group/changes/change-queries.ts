@@ -4,6 +4,7 @@ import { ChangePageFlag, ChangeStatus } from '@quorate/protocol/client/change-re
 import { emptySubtreePage, subtreePage } from '@quorate/protocol/client/subtree-records'
 import { buffer, byte, encode, record, zxid } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { GroupService } from '@quorate/replica/group/group-service'
 import type { ChangeService } from '@quorate/replica/change-streams/serving/change-service'
 import type { LatestNode } from '@quorate/replica/change-streams/serving/change-source'
@@ -99,11 +100,10 @@ function readChanges(
   args: ChangeQueries['readChanges']['args'],
   answer: Answer<'readChanges'>,
 ): void {
-  const { platform } = parts.units
   const { begin } = parts.journal
   const { from, identities } = args
-  const scope = { path: platform.utf8Encode(args.path), scope: args.scope }
-  const listing = args.listing && listingOf(scope, platform.utf8Encode(args.listing.listed))
+  const scope = { path: utf8Encode(args.path), scope: args.scope }
+  const listing = args.listing && listingOf(scope, utf8Encode(args.listing.listed))
   const position = from.zxid === 0 && begin.zxid === 0 ? stampedAt(parts.journal, 0) : from
   const cursor = encodeCursor(cursorAt(position, listing ?? undefined, from.index))
   const view = new StreamView(parts, args)
@@ -125,7 +125,7 @@ function readHistory(
   args: ChangeQueries['readHistory']['args'],
   answer: Answer<'readHistory'>,
 ): void {
-  const { journal, units } = parts
+  const { journal } = parts
   const { identities, limit, stateBefore } = args
   // The first page starts at the present even if it has to wait, because the unit may leave meanwhile.
   const position = stampedAt(journal, (stateBefore === 0 ? journal.end : journal.begin).zxid)
@@ -135,7 +135,7 @@ function readHistory(
       : Uint8Array.from(args.before)
   const beforeZxid = stateBefore === 0 ? (readHistoryCursor(before)?.zxid ?? 0) : undefined
   const view = new HistoryView(parts, args, beforeZxid)
-  const path = units.platform.utf8Encode(args.path)
+  const path = utf8Encode(args.path)
   parts.changes.history({ reader: { identities }, path, before, limit, view }, (payload) =>
     answer({ ...succeeded({ departed: view.departed, stop: view.stop }), payload }),
   )
@@ -150,7 +150,7 @@ function readSubtreeHistory(
   const view = new HistoryView(parts, args, undefined)
   const query = {
     reader: { identities },
-    path: parts.units.platform.utf8Encode(args.path),
+    path: utf8Encode(args.path),
     before: before && Uint8Array.from(before),
     beginsEmpty: parts.options.group?.isRoot === false,
   }
@@ -177,11 +177,11 @@ function trace(
   { units, journal, changes }: ChangeQueryParts,
   { unit, after, nodes }: ChangeQueries['traceUnit']['args'],
 ): ChangeQueries['traceUnit']['result'] {
-  const { tree, platform } = units
+  const { tree } = units
   const acls: Record<string, readonly Acl[]> = {}
   const latestByPath: Record<string, LatestNode> = {}
   for (const id of nodes) {
-    const path = platform.utf8Encode(id.path)
+    const path = utf8Encode(id.path)
     const latest: LatestNode | undefined = units.has(unit)
       ? latestNode({ tree, journal }, path, 0, path.length)
       : journal.lastNodeAt(path, 0, path.length)

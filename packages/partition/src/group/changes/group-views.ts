@@ -6,6 +6,7 @@
  *    A recovery may have taken any unit away.
  */
 import { type Acl, Perms } from '@quorate/protocol/client/acl'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isAtOrBelow } from '@quorate/protocol/client/path-relations'
 import type { ReplicaOptions } from '@quorate/replica/replica-options'
@@ -102,7 +103,7 @@ class ReaderView<Args extends ReaderArgs> {
   }
 
   protected text(bytes: Uint8Array): string {
-    return this.parts.units.platform.utf8Decode(bytes, 0, bytes.length)
+    return utf8Decode(bytes, 0, bytes.length)
   }
 }
 
@@ -151,10 +152,9 @@ export class StreamView extends ReaderView<StreamArgs> implements GroupView {
 
   constructor(parts: ViewParts, args: StreamArgs) {
     super(parts, args, args.from.zxid)
-    const { platform } = parts.units
     const { hiddenUntil, part } = args.listing ?? {}
-    if (hiddenUntil !== undefined) this.hiddenUntil = platform.utf8Encode(hiddenUntil)
-    if (typeof part === 'object') this.listedTop = platform.utf8Encode(part.unit)
+    if (hiddenUntil !== undefined) this.hiddenUntil = utf8Encode(hiddenUntil)
+    if (typeof part === 'object') this.listedTop = utf8Encode(part.unit)
   }
 
   get untilZxid(): Zxid | undefined {
@@ -221,11 +221,11 @@ export class StreamView extends ReaderView<StreamArgs> implements GroupView {
 
   /** The root group keeps the top node of a unit that it does not serve. */
   #unitsFrom(unit: string): ListedUnit[] {
-    const { tree, platform } = this.parts.units
+    const { tree } = this.parts.units
     const parent = unit.slice(0, unit.lastIndexOf('/')) || '/'
     const mayListParent = this.#mayReach(unit)
-    const top = platform.utf8Encode(parent)
-    const after = platform.utf8Encode(unit)
+    const top = utf8Encode(parent)
+    const after = utf8Encode(unit)
     const found = [{ unit, mayListParent }]
     let length = 0
     for (const node of tree.znodes.nodesAfter(top, after, (it) => it.length === top.length)) {

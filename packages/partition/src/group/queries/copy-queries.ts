@@ -4,6 +4,7 @@
  * 1. A digest follows its copy from the first page on, so that a frozen unit need not be walked.
  */
 import type { Clock } from '@quorate/consensus/engine/peer-link'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { formatSessionId, type SessionId, sessionIdOf } from '@quorate/protocol/txn/zxid'
 import { absent } from '@quorate/tree/store/node-store'
 import { isWithin } from '@quorate/tree/partition/subtree-order'
@@ -87,13 +88,13 @@ export class CopyQueries {
   }
 
   #exportPage({ unit, id, sequence }: Queries['exportPage']['args']): Outcome<'exportPage'> {
-    const { tree, platform, patterns } = this.#units
+    const { tree, patterns } = this.#units
     const name = JSON.stringify(unit)
     if (patterns.unitOf(unit) !== unit) return refused('invalid', `${name} is not a unit.`)
     if (sequence === 0) {
       if (!this.#units.has(unit)) return refused('busy', `This replica does not serve ${name}.`)
       this.#endExport(unit)
-      const exporter = new UnitExporter(tree, unit, { platform, pageBytesMax: this.#pageBytesMax })
+      const exporter = new UnitExporter(tree, unit, { pageBytesMax: this.#pageBytesMax })
       this.#exportsByUnit.set(unit, { id, exporter, nextSequence: 0, usedAtMs: 0 })
     }
     const running = this.#exportsByUnit.get(unit)
@@ -139,7 +140,7 @@ export class CopyQueries {
 
   /** The owners of the unit's ephemerals. It visits the unit's nodes or all ephemerals, whichever are fewer. */
   #owners(unit: string): Set<SessionId> {
-    const { tree, platform } = this.#units
+    const { tree } = this.#units
     const { znodes } = tree
     const owners = new Set<SessionId>()
     const top = findNode(this.#units.tree, unit)
@@ -150,7 +151,7 @@ export class CopyQueries {
           owners.add(sessionIdOf(znodes.ownerHigh(node), znodes.ownerLow(node)))
       return owners
     }
-    const prefix = platform.utf8Encode(unit)
+    const prefix = utf8Encode(unit)
     for (const id of znodes.ephemeralOwners())
       if (znodes.ephemeralPaths(id).some((path) => isWithin(prefix, path, 0, path.length)))
         owners.add(id)

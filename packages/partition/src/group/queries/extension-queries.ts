@@ -1,6 +1,7 @@
 /** The queries with which a gateway answers outcome queries and recursive deletes. */
 import { outcomesResponse } from '@quorate/protocol/client/outcome-records'
 import { encode } from '@quorate/protocol/jute/codec'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { ReplicaOptions } from '@quorate/replica/replica-options'
 import { answerOf } from '@quorate/replica/requests/outcome-handler'
 import { planStep } from '@quorate/replica/requests/subtree-plan'
@@ -72,20 +73,20 @@ function planDelete(
   options: ReplicaOptions,
   { identities, ...step }: ExtensionQueries['planDelete']['args'],
 ): Outcome<'planDelete'> {
-  const { tree, patterns, platform } = units
+  const { tree, patterns } = units
   if (!areIdentities(identities)) return invalidIdentities
   if (!units.serves(step.path)) return notServed
   const plan = planStep(tree, options, {
     ...step,
-    path: platform.utf8Encode(step.path),
-    resumeAt: platform.utf8Encode(step.resumeAt),
+    path: utf8Encode(step.path),
+    resumeAt: utf8Encode(step.resumeAt),
     permits: accessOf(units, options, identities),
     isElsewhere: patterns.isAboveUnits(step.path)
       ? (node) => !units.serves(tree.znodes.pathText(node))
       : undefined,
   })
   if (!('multi' in plan)) return succeeded(plan)
-  const lastPath = platform.utf8Decode(plan.lastPath, 0, plan.lastPath.length)
+  const lastPath = utf8Decode(plan.lastPath, 0, plan.lastPath.length)
   return { ...succeeded({ lastPath }), payload: plan.multi }
 }
 

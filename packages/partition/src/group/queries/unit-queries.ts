@@ -1,4 +1,5 @@
 /** The queries about the units that a replica serves. */
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { refused } from '../../channel/call-codec.ts'
 import { isSessionKey, sessionIdOfKey } from '../../rules/control-keys.ts'
 import { unitSize } from '../../transfer/unit-size.ts'
@@ -13,7 +14,7 @@ export function unitQueries(
   units: ServedUnits,
   writes: WriteCounts,
 ): QueryTable<'unitLoads' | 'countBelow' | 'ephemeralsOf'> {
-  const { tree, platform } = units
+  const { tree } = units
   return {
     unitLoads: {
       takes: { countMax: 'number' },
@@ -43,7 +44,7 @@ export function unitQueries(
           .filter((path) => units.placeOf(path, 0, path.length, last) === 'served')
         if (paths.reduce((sum, { length }) => sum + length, 0) > ephemeralBytesMax)
           return refused('invalid', `The paths have more than ${ephemeralBytesMax} bytes.`)
-        return succeeded({ paths: paths.map((path) => platform.utf8Decode(path, 0, path.length)) })
+        return succeeded({ paths: paths.map((path) => utf8Decode(path, 0, path.length)) })
       },
     },
   }

@@ -9,6 +9,7 @@
  * 3. Only `release` ends the service of a copy, and only `activate` begins it. The controller sends both after the commit.
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { CopyCommands } from '../../model/commands.ts'
 import { type CopyRecord, isServed, rootGroup } from '../../model/records.ts'
 import { unitSize } from '../../transfer/unit-size.ts'
@@ -54,13 +55,13 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
 
   freeze(draft, args) {
     const { unit, attempt } = args
-    const { group, leader, platform } = draft.term
+    const { group, leader } = draft.term
     const copy = copyIn(draft, unit)
     if (copy === undefined || !isServed(copy.state) || copy.attempt > attempt)
       return staleAttempt(args)
     if (group === rootGroup) {
       if (currentIn(draft, args, 'copying') === undefined) return staleAttempt(args)
-      if (leader.preparer.peek(platform.utf8Encode(unit))?.ownerKind !== 'none')
+      if (leader.preparer.peek(utf8Encode(unit))?.ownerKind !== 'none')
         return new Refused('invalid', 'Its top node has been deleted.')
     }
     setCopy(draft, unit, { ...copy, state: 'frozen', attempt })

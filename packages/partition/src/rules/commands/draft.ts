@@ -1,5 +1,4 @@
 /** The transaction of one command while it is being decided. A refused command changes nothing. */
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { GroupLeader } from '@quorate/replica/group/leader-rules'
 import type { PartitionChange } from '@quorate/tree/partition/partition-change'
@@ -15,7 +14,6 @@ import type { WritePause } from '../write-pause.ts'
 export interface TermState {
   readonly group: GroupId
   readonly patterns: UnitPatterns
-  readonly platform: Platform
   readonly leader: GroupLeader
   readonly table: ProposedTable
   readonly pause: WritePause

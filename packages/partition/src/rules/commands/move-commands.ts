@@ -5,6 +5,7 @@
  * 2. Only the current attempt can commit, which alone changes the unit's group, and a committed move can only finish.
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { Attempt } from '../../model/commands.ts'
 import { type Move, rootGroup, type UnitRecord } from '../../model/records.ts'
 import { copyKey, groupKey, sessionIdOfKey, sessionKey, unitKey } from '../control-keys.ts'
@@ -32,8 +33,8 @@ export const moveCommands: Deciders<
     const name = JSON.stringify(unit)
     if (ifChangedAt !== undefined && ifChangedAt !== record.changedAt)
       return new Refused('stale', `The placement of ${name} has changed.`)
-    const { leader, platform } = draft.term
-    const top = leader.preparer.peek(platform.utf8Encode(unit))
+    const { leader } = draft.term
+    const top = leader.preparer.peek(utf8Encode(unit))
     if (top === undefined) return new Refused('invalid', `The unit ${name} does not exist.`)
     const rest = cooldownFor(draft, record, restMs)
     if (move === undefined && from === to) {
@@ -124,8 +125,8 @@ export const moveCommands: Deciders<
   forgetUnit(draft, { unit, changedAt }) {
     const record = draft.get(unitKey(unit))
     if (record === undefined) return {}
-    const { leader, platform } = draft.term
-    const exists = leader.preparer.peek(platform.utf8Encode(unit)) !== undefined
+    const { leader } = draft.term
+    const exists = leader.preparer.peek(utf8Encode(unit)) !== undefined
     if (exists || record.changedAt !== changedAt || record.move !== undefined)
       return new Refused('stale', `${JSON.stringify(unit)} is in use.`)
     draft.delete(unitKey(unit))

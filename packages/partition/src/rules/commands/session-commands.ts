@@ -6,6 +6,8 @@
  * 3. No ephemeral is deleted from a frozen or sealed copy.
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
+import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { SessionKey } from '../../model/commands.ts'
 import type { CopyRecord, GroupId, SessionRecord } from '../../model/records.ts'
@@ -134,8 +136,8 @@ export function ownsFrozenEphemeral(term: TermState, id: SessionId): boolean {
   const isLarge = term.leader.tree.znodes.ephemeralCountOf(id) > visitedEphemeralsMax
   if (isLarge && !Array.from(term.table.values(copyKey(''))).some(isFrozen)) return false
   return term.leader.preparer.futureEphemerals(id).some((path) => {
-    term.platform.progressed?.()
-    const unit = term.patterns.unitOf(term.platform.utf8Decode(path, 0, path.length))
+    threadHooks.progressed()
+    const unit = term.patterns.unitOf(utf8Decode(path, 0, path.length))
     return unit !== undefined && isFrozen(term.table.get(copyKey(unit)))
   })
 }

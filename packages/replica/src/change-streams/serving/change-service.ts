@@ -214,7 +214,7 @@ export class ChangeService {
         (sum, it) => sum + 2 * recordBytes + (it.value?.length ?? 0),
         recordBytes,
       )
-      const writer = new JuteWriter(bytes, this.#source.options.platform)
+      const writer = new JuteWriter(bytes)
       subtreePage.encode(writer, page)
       done(writer.written())
     }

@@ -1,6 +1,5 @@
 /** What pages of changes are built from, and for whom. */
 import type { Acl } from '@quorate/protocol/client/acl'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Identity } from '@quorate/tree/acl/identity'
 import type { Tree } from '@quorate/tree/tree'
@@ -42,7 +41,6 @@ export interface ChangeSource {
   readonly limits: ChangeLimits
   readonly access?: { readonly policy: AccessPolicy; readonly forgotten?: ForgottenList }
   readonly options: {
-    readonly platform: Platform
     readonly skipAcl: boolean
     readonly anySaslUserId?: string | undefined
     readonly cursorSigner?: CursorSigner | undefined

@@ -11,7 +11,6 @@ import { writeInt32, writeLong } from '@quorate/protocol/jute/bytes'
 import { encode } from '@quorate/protocol/jute/codec'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Tree } from '@quorate/tree/tree'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
@@ -28,9 +27,9 @@ export class PageWriter {
   #firstCursorAt = 0
   #firstCursorEnd = 0
 
-  constructor(platform: Platform) {
-    this.#changes = new JuteWriter(0, platform)
-    this.#page = new JuteWriter(0, platform)
+  constructor() {
+    this.#changes = new JuteWriter(0)
+    this.#page = new JuteWriter(0)
   }
 
   get lengthBytes(): number {

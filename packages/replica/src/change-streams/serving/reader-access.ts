@@ -12,6 +12,7 @@ import { ChangeFlag, ChangeType } from '@quorate/protocol/client/change-records'
 import { lastSlash } from '@quorate/protocol/client/path'
 import { stat, type Stat, statLength } from '@quorate/protocol/client/stat'
 import { decode } from '@quorate/protocol/jute/codec'
+import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isAllowed } from '@quorate/tree/acl/acl-check'
 import { hasVerifiedLogin, type Identity, isSuper } from '@quorate/tree/acl/identity'
@@ -59,13 +60,13 @@ export class ReaderAccess {
     { path, view }: { readonly path: Uint8Array; readonly view?: GroupView | undefined },
     fromZxid: Zxid = 0,
   ) {
-    const { skipAcl, platform } = source.options
+    const { skipAcl } = source.options
     this.#source = source
     this.#identities = identities
     this.#view = view
     this.#isUnrestricted = skipAcl || isSuper(identities)
     this.isCommon = skipAcl || !this.#isUnrestricted
-    const text = platform.utf8Decode(path, 0, path.length)
+    const text = utf8Decode(path, 0, path.length)
     this.bounds = view?.bounds ?? {
       ...pastBoundsOf(source.access?.policy, identities, text),
       forgotten: forgottenBoundsOf(source.access?.forgotten, text, 0, fromZxid),
@@ -143,7 +144,7 @@ export class ReaderAccess {
   }
 
   pathOf({ bytes, pathStart, pathEnd }: JournalReader): string {
-    return this.#source.options.platform.utf8Decode(bytes, pathStart, pathEnd)
+    return utf8Decode(bytes, pathStart, pathEnd)
   }
 
   shown(acl: readonly Acl[]): readonly Acl[] {

@@ -39,7 +39,7 @@ export class StreamPages {
     this.signatures = new StreamSignatures(source.options.cursorSigner)
     this.#source = source
     this.#charge = charge
-    this.#out = new PageWriter(source.options.platform)
+    this.#out = new PageWriter()
   }
 
   build(

@@ -86,10 +86,10 @@ export class LineageTracker {
 
   /** The history has been loaded at startup. */
   recovered({ tree, recent, isFromStandalone }: LoadedHistory): void {
-    const { disk, logDirectory, platform, consensus, commitsSessions } = this.#options
+    const { disk, logDirectory, consensus, commitsSessions } = this.#options
     const { lastZxid } = tree
     if (this.#runs.length === 0)
-      this.#add(loggedRuns(disk, versionDirectory(logDirectory), platform), lastZxid)
+      this.#add(loggedRuns(disk, versionDirectory(logDirectory)), lastZxid)
     for (const [at, proposal] of recent.entries())
       this.appended(proposal, recent[at - 1]?.zxid ?? -1)
     this.#inferred = {

@@ -129,7 +129,7 @@ export class StoredTreeManager implements TreeManager {
     done: (result: Tree | Error) => void,
   ): void {
     this.#assertClosed()
-    const { platform, loadSliceBytes } = this.#options
+    const { loadSliceBytes } = this.#options
     const pacing = this.#loads.pacing(progressed)
     const snapshot = { name: path, path, zxid, compression: 'none' } as const
     const ended: Done = (error) =>
@@ -137,7 +137,7 @@ export class StoredTreeManager implements TreeManager {
     const fill: Step = (next) => {
       const created = (this.#created = new NewStore(this.#options, pacing))
       const { loader } = created
-      const load = readSnapshotInSlices({ disk, platform, snapshot, loader, loadSliceBytes })
+      const load = readSnapshotInSlices({ disk, snapshot, loader, loadSliceBytes })
       loadInSlices(
         load,
         flushingPacing(pacing, (written) => created.writeSlice(written), ended),

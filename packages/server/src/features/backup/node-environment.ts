@@ -4,7 +4,6 @@ import { setImmediate } from 'node:timers/promises'
 import type { BackupEnvironment } from '@quorate/backup/environment'
 import { describeDiskError } from '../../disk/disk-full.ts'
 import { nativeDecompressor } from '../../platform/native-gzip.ts'
-import { nativePlatform } from '../../platform/native-platform.ts'
 import { locationOf } from './data-location.ts'
 
 export const nodeEnvironment: BackupEnvironment = {
@@ -19,7 +18,6 @@ export const nodeEnvironment: BackupEnvironment = {
     return { cancel: () => clearTimeout(timer) }
   },
   yieldToInput: () => setImmediate(),
-  platform: nativePlatform,
   decompressor: nativeDecompressor,
   randomHex: (byteCount) => randomBytes(byteCount).toString('hex'),
   locationOf,

@@ -12,9 +12,9 @@ import {
   logHeaderLength,
   txnZxid,
 } from '@quorate/log/txn-log/log-format'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
-import { nativePlatform } from '../../platform/native-platform.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import { piecesOf, PieceWindow } from './file-pieces.ts'
 import { type Finding, reasonOf } from './finding.ts'
@@ -89,7 +89,7 @@ class LogScan {
       let checksum = 1
       for (let left = length; left > 0;) {
         const end = window.position + Math.min(left, window.available)
-        checksum = nativePlatform.adler32(checksum, window.bytes, window.position, end)
+        checksum = adler32(checksum, window.bytes, window.position, end)
         left -= end - window.position
         window.position = end
         if (window.available === 0 && !(await window.fill(1))) return damaged()

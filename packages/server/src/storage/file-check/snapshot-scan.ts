@@ -4,7 +4,7 @@ import { createGunzip } from 'node:zlib'
 import type { SnapshotFile } from '@quorate/log/disk/data-directories'
 import { SnappyFraming } from '@quorate/log/snapshot/snappy'
 import { isSeal, sealLength } from '@quorate/log/snapshot/snapshot-format'
-import { nativePlatform } from '../../platform/native-platform.ts'
+import { adler32 } from '@quorate/protocol/platform/adler32'
 import type { CheckPacer } from './check-pacer.ts'
 import { type Pieces, piecesOf, PieceWindow } from './file-pieces.ts'
 import { type Finding, reasonOf } from './finding.ts'
@@ -25,7 +25,7 @@ export async function scanSnapshot(
     for await (const piece of source) {
       const bytes = Buffer.concat([tail, piece])
       const end = Math.max(bytes.length - sealLength, 0)
-      checksum = nativePlatform.adler32(checksum, bytes, 0, end)
+      checksum = adler32(checksum, bytes, 0, end)
       tail = bytes.subarray(end)
       if (compression === 'none') continue
       pacer.spent({ cpuMs: piece.length / inflatedBytesPerMs })

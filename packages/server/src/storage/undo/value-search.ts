@@ -29,7 +29,6 @@ import { controlPath } from '@quorate/tree/prepare/reserved-paths'
 import { readData, readNode } from '@quorate/tree/stored/format/node-record'
 import { NodeDisk } from '../../disk/node-disk.ts'
 import { nativeDecompressor as decompressor } from '../../platform/native-gzip.ts'
-import { nativePlatform as platform } from '../../platform/native-platform.ts'
 import type { NativeDatabase } from '../rocksdb/binding.ts'
 import { getValue, openDatabase } from '../rocksdb/database.ts'
 import { type IndexOptions, type Place, ValueIndex } from './value-index.ts'
@@ -218,9 +217,7 @@ export class ValueSearch {
       )
     }
     const loader = { addNode, addSession() {}, addAcl() {}, finish() {} }
-    readSnapshot({ disk, snapshot, loader, platform, decompressor, position }, () =>
-      this.#checkRunning(),
-    )
+    readSnapshot({ disk, snapshot, loader, decompressor, position }, () => this.#checkRunning())
     this.#sources[source] = base.name
     return zxidOffset
   }
@@ -241,7 +238,7 @@ export class ValueSearch {
 
   #indexLog(log: ListedFile, progress: Progress, untilZxid: Zxid): void {
     const source = this.#sources.push(log.name) - 1
-    const reader = new LogFileReader(disk, log.path, platform)
+    const reader = new LogFileReader(disk, log.path)
     try {
       while (reader.zxid < untilZxid && reader.next() && reader.zxid <= untilZxid) {
         this.#checkRunning()

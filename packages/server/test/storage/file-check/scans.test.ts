@@ -8,7 +8,6 @@ import {
   writeLogHeader,
   writeRecord,
 } from '@quorate/log/txn-log/log-format'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import * as fc from 'fast-check'
 import { CheckPacer } from '../../../src/storage/file-check/check-pacer.ts'
 import { type LogRange, scanLog } from '../../../src/storage/file-check/log-scan.ts'
@@ -30,7 +29,7 @@ function logOf(zxids: readonly number[], txnBytes = 40): Buffer {
   for (const [index, zxid] of zxids.entries()) {
     const txn = Buffer.alloc(txnBytes, 1)
     txn.writeBigInt64BE(BigInt(zxid), 12)
-    writeRecord(bytes, logHeaderLength + index * span, txn, purePlatform)
+    writeRecord(bytes, logHeaderLength + index * span, txn)
   }
   return bytes
 }

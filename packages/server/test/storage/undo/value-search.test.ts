@@ -10,7 +10,6 @@ import {
 import { openAcl } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
@@ -65,7 +64,7 @@ function logOf(firstZxid: number, bodies: readonly TxnBody[]): Buffer {
     }
     const bytes = encode(txn, { header, body, digest: undefined })
     const record = new Uint8Array(frameLength + bytes.length)
-    writeRecord(record, 0, bytes, purePlatform)
+    writeRecord(record, 0, bytes)
     return record
   })
   return Buffer.concat([head, ...records])

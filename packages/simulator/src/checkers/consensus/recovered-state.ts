@@ -1,4 +1,3 @@
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { Tree } from '@quorate/tree/tree'
 import type { Restored } from '../../history/backup-observation.ts'
@@ -42,7 +41,6 @@ export class RecoveredState implements Checker {
     this.#committed = committed
     this.#cursor = new CommittedCursor(committed.history)
     this.#tree = new Tree({
-      platform: purePlatform,
       extendedTypesEnabled: true,
       digestMismatched: ({ zxid }) => {
         this.#mismatchZxid = zxid

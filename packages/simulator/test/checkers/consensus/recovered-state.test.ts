@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encode } from '@quorate/protocol/jute/codec'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { type Txn, txn as txnCodec } from '@quorate/protocol/txn/txn-records'
 import { Tree } from '@quorate/tree/tree'
 import { RecoveredState } from '../../../src/checkers/consensus/recovered-state.ts'
@@ -26,7 +25,7 @@ const history: readonly Txn[] = [
 ]
 
 function viewOf(txns: readonly Txn[]): TreeView {
-  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
+  const tree = new Tree({ extendedTypesEnabled: true })
   tree.createSystemNodes()
   for (const txn of txns) {
     const bytes = encode(txnCodec, txn)

@@ -7,7 +7,6 @@ import { rethrow } from '@quorate/log/disk/steps'
 import { SnapshotWriter } from '@quorate/log/snapshot/snapshot-writer'
 import { openConsistentImage } from '@quorate/partition/backup/consistent-cut'
 import { type PartitionedReplay, PointInTime } from '@quorate/partition/restore/point-in-time'
-import { purePlatform as platform } from '@quorate/protocol/platform/platform'
 import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
 import { type NodeView, viewTree } from '../../../src/history/tree-view.ts'
 import type { PartitionBed } from '../../../src/partitions/bed/partition-bed.ts'
@@ -86,11 +85,11 @@ export class Recording {
     const { disk } = this
     const { directories = ['/logs'], toTimeMs, completeZxids } = request
     const limits = { toTimeMs, completeZxids }
-    const point = new PointInTime({ disk, platform, directories, ...limits, formatTime: String })
+    const point = new PointInTime({ disk, directories, ...limits, formatTime: String })
     const scratch = request.isStored
-      ? new ScratchTree(new MemoryStoreDirectory().create(), 1_024, platform)
+      ? new ScratchTree(new MemoryStoreDirectory().create(), 1_024)
       : undefined
-    const source = { disk, platform, path: request.backup ?? point.newestSnapshot() }
+    const source = { disk, path: request.backup ?? point.newestSnapshot() }
     const load = BackupState.load({ ...source, read: point.read }, scratch)
     const state = await runSettling(load, scratch)
     const replay = await runSettling(point.replay(state), scratch)

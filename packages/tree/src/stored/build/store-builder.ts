@@ -8,7 +8,6 @@
 import { type Acl, readAcl } from '@quorate/protocol/client/acl'
 import { bytesEqual } from '@quorate/protocol/jute/bytes'
 import { assertInvariant, InvariantError } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import {
   type SessionId,
@@ -45,7 +44,6 @@ import { type KeyValueStore, type StoreDone, WriteBatch } from '../ports/key-val
 import { missingParent, totalSubtrees } from './subtree-totals.ts'
 
 export interface StoreBuilderOptions {
-  readonly platform: Platform
   readonly extendedTypesEnabled: boolean
   /** How many nodes one step after `finish` reads. Default: 2,048. */
   readonly pageNodes?: number | undefined
@@ -81,7 +79,7 @@ export class StoreBuilder implements TreeLoader {
     this.#store = store
     this.#options = options
     this.#pageNodes = options.pageNodes ?? 2_048
-    this.#digester = new NodeDigester(options.platform)
+    this.#digester = new NodeDigester()
     this.#state = {
       acls: new AclTable(),
       timeoutMsBySession: new Map(),
@@ -229,7 +227,7 @@ export class StoreBuilder implements TreeLoader {
       this.#options,
       new OutcomeTable(),
     )
-    new QuotaManager(storage.state, this.#options.platform).rebuild()
+    new QuotaManager(storage.state).rebuild()
     return storage.freeze()
   }
 

@@ -8,7 +8,6 @@
  * 5. Long data is read only when it is used or prefetched. Until then it is unchanged, so the store has it.
  */
 import { lastSlash, slash } from '@quorate/protocol/client/path'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import { NodeDigester } from '../../store/node-digest.ts'
 import { absent, IntField, NodeStore, rootNode } from '../../store/node-store.ts'
 import { extendHash, finishHash, hashStart, pathHash } from '../../store/path-hash.ts'
@@ -52,11 +51,11 @@ export class NodeCache extends NodeStore {
   #dirty: number[] = []
   readonly #counts: StoredCounts
 
-  constructor(platform: Platform, store: GuardedStore, counts: StoredCounts) {
-    super(platform)
+  constructor(store: GuardedStore, counts: StoredCounts) {
+    super()
     this.#counts = counts
     this.#store = store
-    this.#digester = new NodeDigester(platform)
+    this.#digester = new NodeDigester()
   }
 
   /** Continues from a tree that the store holds. */

@@ -5,7 +5,6 @@
  * knows when no handle is in use and which transactions are committed.
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { OutcomeTable } from '../../outcomes/outcome-table.ts'
 import { absent, rootNode } from '../../store/node-store.ts'
@@ -94,16 +93,16 @@ export class TreeStorage {
   /** @throws TreeError TREE_STORE_FAILED, TREE_STORE_CORRUPT, TREE_STORE_VERSION */
   constructor(
     { store, cacheBytes, flushBytes }: TreeStorageOptions,
-    tree: { readonly platform: Platform; readonly extendedTypesEnabled: boolean },
+    tree: { readonly extendedTypesEnabled: boolean },
     outcomes: OutcomeTable,
   ) {
-    const { platform, extendedTypesEnabled } = tree
+    const { extendedTypesEnabled } = tree
     const counts = this.#counts
     const guard = (this.#guard = new GuardedStore(store))
-    const nodes = (this.#cache = new NodeCache(platform, guard, counts))
+    const nodes = (this.#cache = new NodeCache(guard, counts))
     const lists = (this.#lists = new MergedChildLists(nodes, guard, cacheBytes / 8))
     const owners = (this.#owners = new StoredOwnerIndex(nodes, guard, counts, extendedTypesEnabled))
-    this.state = new TreeState(platform, extendedTypesEnabled, { nodes, lists, owners })
+    this.state = new TreeState(extendedTypesEnabled, { nodes, lists, owners })
     this.state.aclUseChanged = (aclId, change) => addCount(counts.nodesByAcl, aclId, change)
     this.#store = store
     this.#head = new StoredHead(this.state, counts, outcomes)

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { purePlatform } from '@quorate/protocol/platform/platform'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import {
   type SessionId,
@@ -132,7 +131,7 @@ test('after any changes and restarts, the store holds the state of its last batc
 
 test('owners that look like a TTL, and unknown ACLs, are loaded as in memory', () => {
   const store = new MemoryStoreDirectory().create()
-  const builder = new StoreBuilder(store, { platform: purePlatform, extendedTypesEnabled: true })
+  const builder = new StoreBuilder(store, { extendedTypesEnabled: true })
   const high = 0xff00_0000 | 0
   const owners = { '/live': 0x1000_0005, '/ended': 0x1000_0004, '/ttl': 60_000 }
   const session = (path: keyof typeof owners): SessionId => sessionIdOf(high, owners[path])

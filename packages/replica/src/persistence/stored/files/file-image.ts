@@ -2,14 +2,12 @@
 import type { StateImage } from '@quorate/consensus/engine/engine-ports'
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Platform } from '@quorate/protocol/platform/platform'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ExportedFiles, FilePiece } from '@quorate/tree/stored/ports/key-value-store'
 import type { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 import { fileStreamMark, FrameKind, writeFrame } from './file-stream.ts'
 
 export interface FileImageParts {
-  readonly platform: Platform
   readonly format: string
   readonly files: ExportedFiles
   /** The zxid of the tree in the files. */
@@ -50,9 +48,9 @@ export class FileImage implements Required<Omit<StateImage, 'writeNextOfTail'>> 
   }
 
   writeNext(writer: JuteWriter, lengthTarget: number): boolean {
-    const { platform, format, storedZxid } = this.#parts
+    const { format, storedZxid } = this.#parts
     const frame = (kind: number, writeFields: () => void): void =>
-      writeFrame(writer, platform, kind, writeFields)
+      writeFrame(writer, kind, writeFields)
     if (!this.#hasBegun) {
       this.#hasBegun = true
       writer.writeByte(fileStreamMark)

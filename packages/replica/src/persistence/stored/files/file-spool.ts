@@ -44,7 +44,6 @@ export class FileSpool {
   constructor(parts: FileSpoolParts) {
     this.#parts = parts
     this.#parser = new FileStreamParser({
-      platform: parts.location.treeOptions.platform,
       format: parts.format,
       pieceReceived: (piece) => this.#write(piece),
     })

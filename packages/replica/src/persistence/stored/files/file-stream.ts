@@ -21,7 +21,7 @@ import { readInt32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteError } from '@quorate/protocol/jute/jute-error'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import type { Platform } from '@quorate/protocol/platform/platform'
+import { crc32 } from '@quorate/protocol/platform/crc32'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type FilePiece, keyLengthMax } from '@quorate/tree/stored/ports/key-value-store'
 import { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
@@ -37,22 +37,16 @@ const frameHeadBytes = 8
 const signature = 'BenWasHere'
 const plainName = /^\w[\w.-]{0,127}$/
 
-export function writeFrame(
-  writer: JuteWriter,
-  platform: Platform,
-  kind: number,
-  writeFields: () => void,
-): void {
+export function writeFrame(writer: JuteWriter, kind: number, writeFields: () => void): void {
   const at = writer.reserve(frameHeadBytes)
   const start = writer.position
   writer.writeByte(kind)
   writeFields()
   writeInt32(writer.bytes, at, writer.position - start)
-  writeInt32(writer.bytes, at + 4, platform.crc32(0, writer.bytes, start, writer.position))
+  writeInt32(writer.bytes, at + 4, crc32(0, writer.bytes, start, writer.position))
 }
 
 export interface FileStreamTarget {
-  readonly platform: Platform
   /** The format of the files that this server can open. */
   readonly format: string
   /** The piece is valid during the call. */
@@ -86,7 +80,7 @@ export class FileStreamParser {
 
   constructor(target: FileStreamTarget) {
     this.#target = target
-    this.#buffer = new JuteWriter(256, target.platform)
+    this.#buffer = new JuteWriter(256)
   }
 
   get isComplete(): boolean {
@@ -135,7 +129,7 @@ export class FileStreamParser {
         return this.#expect('frame', length)
       }
       case 'frame':
-        if ((this.#target.platform.crc32(0, reader.bytes, 0, reader.end) | 0) !== this.#crc)
+        if ((crc32(0, reader.bytes, 0, reader.end) | 0) !== this.#crc)
           refuse('a frame has a wrong checksum')
         this.#expect('frameHead', frameHeadBytes)
         return this.#takeFrame(reader.readByte(), reader)

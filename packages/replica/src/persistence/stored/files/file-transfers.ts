@@ -90,7 +90,6 @@ export class FileTransfers {
     this.#options.imageOpening?.()
     this.#imageCount++
     return new FileImage({
-      platform: this.#options.platform,
       format: this.#format,
       files,
       storedZxid: storage.storedZxid,

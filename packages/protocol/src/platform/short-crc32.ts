@@ -1,0 +1,47 @@
+/** CRC-32 by lookup tables, for a few bytes. Every write needs two, and each takes less time than a call of zlib. */
+
+/** Four concatenated slicing-by-4 tables: the CRC contribution of a byte that is followed by 0, 1, 2 and 3 more bytes. */
+const crcTables: Int32Array = buildCrcTables()
+
+/** CRC-32 (IEEE 802.3, reflected), continued from `seed` (0 at the start). */
+export function shortCrc32(seed: number, bytes: Uint8Array, start: number, end: number): number {
+  let crc = ~seed
+  let at = start
+  for (const whole = end - 3; at < whole; at += 4)
+    crc = crcStep(
+      crc ^ (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)),
+    )
+  for (; at < end; at++) crc = crcTables[(crc ^ bytes[at]!) & 0xff]! ^ (crc >>> 8)
+  return ~crc >>> 0
+}
+
+/** Like `shortCrc32`, for the first `end` bytes of a view, a multiple of four. Reads one word at a time. */
+export function crc32OfWords(
+  seed: number,
+  words: DataView,
+  end: number = words.byteLength,
+): number {
+  let crc = ~seed
+  for (let at = 0; at < end; at += 4) crc = crcStep(crc ^ words.getInt32(at, true))
+  return ~crc >>> 0
+}
+
+function crcStep(word: number): number {
+  const tables = crcTables
+  const first = tables[768 + (word & 0xff)]! ^ tables[512 + ((word >>> 8) & 0xff)]!
+  return first ^ tables[256 + ((word >>> 16) & 0xff)]! ^ tables[word >>> 24]!
+}
+
+function buildCrcTables(): Int32Array {
+  const tables = new Int32Array(4 * 256)
+  for (let n = 0; n < 256; n++) {
+    let c = n
+    for (let k = 0; k < 8; k++) c = c & 1 ? 0xedb88320 ^ (c >>> 1) : c >>> 1
+    tables[n] = c
+  }
+  for (let n = 256; n < tables.length; n++) {
+    const before = tables[n - 256]!
+    tables[n] = tables[before & 0xff]! ^ (before >>> 8)
+  }
+  return tables
+}
