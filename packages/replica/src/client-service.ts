@@ -270,9 +270,14 @@ export class ClientService
   }
 
   /** The client sent `bytes[start, end)`, which the caller may reuse afterwards. */
-  received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
+  timestampInput(
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
     connection.receivedAtMs = this.nowMs
-    this.input.received(connection, bytes, start, end)
+    this.input.splitOrBuffer(connection, bytes, start, end)
   }
 
   disconnected(connection: ClientConnection): void {

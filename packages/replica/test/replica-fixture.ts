@@ -241,7 +241,7 @@ export class TestReplica implements ServerDriver, ClientWorld {
   }
 
   receive(client: TestClient, bytes: Uint8Array): void {
-    lend(bytes, (lent) => this.replica.received(client.connection, lent, 0, lent.length))
+    lend(bytes, (lent) => this.replica.serveInput(client.connection, lent, 0, lent.length))
     this.endTurn()
   }
 

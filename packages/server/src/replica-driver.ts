@@ -182,11 +182,16 @@ export class ReplicaDriver implements Complete<ServerDriver>, ClientPortHandler<
     return isAdmitted ? this.replica.clientConnected(link) : undefined
   }
 
-  received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
+  enterWithInput(
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
     if (this.#isOver) return
     this.#begin()
     try {
-      this.replica.received(connection, bytes, start, end)
+      this.replica.serveInput(connection, bytes, start, end)
     } catch (error) {
       this.#eventFailed(error)
     }

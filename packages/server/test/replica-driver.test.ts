@@ -60,7 +60,8 @@ function setUp(diskOptions: MemoryDiskOptions) {
   while (disk.completeNext());
   const link = new FakeLink()
   const connection = driver.connected(link as unknown as SocketLink<ClientConnection>)!
-  const receive = (bytes: Uint8Array): void => driver.received(connection, bytes, 0, bytes.length)
+  const receive = (bytes: Uint8Array): void =>
+    driver.enterWithInput(connection, bytes, 0, bytes.length)
   return { disk, driver, failures, link, connection, receive }
 }
 

@@ -102,8 +102,8 @@ export class Gateway {
   }
 
   /** The client sent `bytes[start, end)`, which the caller may reuse afterwards. */
-  received(connection: GatewayConnection, bytes: Uint8Array, start: number, end: number): void {
-    if (!connection.isClosed) connection.received(bytes, start, end)
+  serveInput(connection: GatewayConnection, bytes: Uint8Array, start: number, end: number): void {
+    if (!connection.isClosed) connection.timestampInput(bytes, start, end)
     this.#front.boundMemory(connection)
   }
 

@@ -96,7 +96,7 @@ export class ServedLane implements ClientLink, Required<LanePort> {
 
   input(bytes: Uint8Array, start: number, end: number): void {
     if (this.#isPaused || this.#waiting.length > 0) this.#wait(bytes.slice(start, end))
-    else this.#host.replica.received(this.connection!, bytes, start, end)
+    else this.#host.replica.serveInput(this.connection!, bytes, start, end)
   }
 
   /** Runs after the input so far has been handled, unless the lane ends first. */
@@ -277,7 +277,7 @@ export class ServedLane implements ClientLink, Required<LanePort> {
       const entry = waiting[count++]!
       this.#waitingBytes -= sizeOf(entry)
       if (typeof entry === 'function') entry()
-      else this.#host.replica.received(this.connection!, entry, 0, entry.length)
+      else this.#host.replica.serveInput(this.connection!, entry, 0, entry.length)
     }
     waiting.splice(0, count)
     assertInvariant(

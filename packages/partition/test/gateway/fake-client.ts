@@ -38,7 +38,7 @@ export class FakeClient implements ClientLink {
   }
 
   sendBytes(bytes: Uint8Array): void {
-    lend(bytes, (lent) => this.#gateway.received(this.connection, lent, 0, lent.length))
+    lend(bytes, (lent) => this.#gateway.serveInput(this.connection, lent, 0, lent.length))
     this.#settle()
   }
 

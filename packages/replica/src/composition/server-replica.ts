@@ -340,10 +340,11 @@ export class ServerReplica {
   }
 
   /** The client sent `bytes[start, end)`, which the caller may reuse afterwards. */
-  received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
+  serveInput(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (this.#isStopped) return
     this.terms.entered()
-    if (!connection.isClosed) this.terms.connectedService?.received(connection, bytes, start, end)
+    if (!connection.isClosed)
+      this.terms.connectedService?.timestampInput(connection, bytes, start, end)
   }
 
   /** The client has read everything that was queued for it. This resumes its input. */

@@ -49,7 +49,7 @@ export class ClientInput {
     this.#front = parts.front
   }
 
-  received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
+  splitOrBuffer(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (connection.flow.isBuffering) connection.splitter.keep(bytes, start, end)
     else this.#takeInput(connection, bytes, start, end)
     connection.flow.updateSocket()

@@ -44,7 +44,7 @@ const textOf = ({ body }: Reply): string =>
 
 /** Input whose event-loop iteration has not ended yet. */
 function arrive({ replica }: TestReplica, client: TestClient, bytes: Uint8Array): void {
-  replica.received(client.connection, bytes, 0, bytes.length)
+  replica.serveInput(client.connection, bytes, 0, bytes.length)
 }
 
 /** A multi or multiRead of one type of operation. */

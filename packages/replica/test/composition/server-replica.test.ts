@@ -63,7 +63,7 @@ class Standalone implements ServerDriver, ClientWorld {
   }
 
   receive(client: TestClient, bytes: Uint8Array): void {
-    this.replica.received(client.connection, bytes, 0, bytes.length)
+    this.replica.serveInput(client.connection, bytes, 0, bytes.length)
   }
 
   drained(): void {}

@@ -106,7 +106,7 @@ test('a burst of large multiReads is answered over several event-loop iterations
   const burst = joined(
     ...Array.from({ length: 5 }, () => client.frame(OpCode.multiRead, multiRequest, reads)),
   )
-  world.replica.received(client.connection, burst, 0, burst.length)
+  world.replica.serveInput(client.connection, burst, 0, burst.length)
   for (let turn = 0; turn < 5; turn++) {
     assert.deepEqual(client.takeErrors(), [ErrorCode.SystemError])
     world.replica.turnEnded()

@@ -46,7 +46,7 @@ function scene(clientCount: number, options = {}) {
   })
   const send = (client: TestClient, ...frames: Uint8Array[]) => {
     const bytes = joined(...frames)
-    world.replica.received(client.connection, bytes, 0, bytes.length)
+    world.replica.serveInput(client.connection, bytes, 0, bytes.length)
   }
   const read = (client: TestClient, type: number) =>
     send(client, client.frame(type, pathWatchRequest, request))

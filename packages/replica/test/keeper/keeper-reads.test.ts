@@ -194,7 +194,7 @@ test('filtered lists that visit many children and return none take turns with ot
   const reads = Array.from({ length: 20 }, () => ({ type: filteredList, path: '/p', filter: 2 }))
   const clients = Array.from({ length: 10 }, () => world.connectedClient())
   const receive = (client: TestClient, frame: Uint8Array): void =>
-    world.replica.received(client.connection, frame, 0, frame.length)
+    world.replica.serveInput(client.connection, frame, 0, frame.length)
   for (const client of clients)
     receive(client, client.frame(OpCode.multiRead, multiReadRecord, reads))
 

@@ -46,7 +46,7 @@ test('a sync is pending at the leader until a quorum has confirmed it', () => {
   const leader = world.establish()
   const client = leader.connectedClient()
   const frame = client.frame(OpCode.sync, pathRecord, { path: '/' })
-  leader.member.received(client.connection, frame, 0, frame.length)
+  leader.member.serveInput(client.connection, frame, 0, frame.length)
   assert.equal(leader.member.engineStatus()?.pendingSyncCount, 1)
   world.runUntil(() => client.takeReplies().length > 0)
   assert.equal(leader.member.engineStatus()?.pendingSyncCount, 0)

@@ -233,7 +233,7 @@ export class MemberMachine implements ClientWorld {
   }
 
   receive(client: TestClient, bytes: Uint8Array): void {
-    lend(bytes, (lent) => this.member.received(client.connection, lent, 0, lent.length))
+    lend(bytes, (lent) => this.member.serveInput(client.connection, lent, 0, lent.length))
     this.world.run(5)
   }
 

@@ -62,7 +62,7 @@ class World extends TestReplica {
   /** Does not end the event-loop iteration. */
   deliver(client: TestClient, ...frames: Uint8Array[]): void {
     const bytes = joined(...frames)
-    this.replica.received(client.connection, bytes, 0, bytes.length)
+    this.replica.serveInput(client.connection, bytes, 0, bytes.length)
   }
 }
 

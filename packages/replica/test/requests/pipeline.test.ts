@@ -214,7 +214,7 @@ test('a session that repeatedly asks for its ephemerals does not starve other se
   const client = world.connectedClient()
   const ask = (): Uint8Array => client.frame(OpCode.getEphemerals, pathRecord, { path: '/' })
   const asks = joined(ask(), ask(), ask())
-  world.replica.received(client.connection, asks, 0, asks.length)
+  world.replica.serveInput(client.connection, asks, 0, asks.length)
   for (let turn = 0; turn < 3; turn++) {
     assert.deepEqual([client.takeReplies().length, client.isPaused], [0, true])
     world.replica.turnEnded()

@@ -85,7 +85,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   }
 
   receive(client: TestClient, bytes: Uint8Array): void {
-    lend(bytes, (lent) => this.service.received(client.connection, lent, 0, lent.length))
+    lend(bytes, (lent) => this.service.timestampInput(client.connection, lent, 0, lent.length))
     this.world.settle()
   }
 

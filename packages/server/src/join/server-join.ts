@@ -305,7 +305,7 @@ async function openWaitingPort(
     { ...clientPortOptionsOf(config), ...parts },
     {
       connected: () => undefined,
-      received: () => {},
+      enterWithInput: () => {},
       drained: () => {},
       disconnected: () => {},
       hasSession: () => false,

@@ -183,8 +183,13 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
     return isAdmitted ? this.node.gateway.connected(link) : undefined
   }
 
-  received(connection: GatewayConnection, bytes: Uint8Array, start: number, end: number): void {
-    this.enter(() => this.node.gateway.received(connection, bytes, start, end))
+  enterWithInput(
+    connection: GatewayConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    this.enter(() => this.node.gateway.serveInput(connection, bytes, start, end))
   }
 
   drained(connection: GatewayConnection): void {

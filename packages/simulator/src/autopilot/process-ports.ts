@@ -73,7 +73,7 @@ export class ProcessPorts {
       while (unread.length > 0) {
         if (connection === undefined || isOver || isPaused) return
         const bytes = unread.shift()!
-        replica.received(connection, bytes, 0, bytes.length)
+        replica.serveInput(connection, bytes, 0, bytes.length)
       }
     }
     const close = (): void =>

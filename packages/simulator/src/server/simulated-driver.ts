@@ -39,7 +39,7 @@ export type DrivenReplica = Pick<
   | 'tree'
   | 'start'
   | 'clientConnected'
-  | 'received'
+  | 'serveInput'
   | 'drained'
   | 'disconnected'
   | 'turnEnded'
@@ -227,7 +227,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     if (connection === undefined) return endpoint.close()
     endpoint.handler = {
       received: (bytes) =>
-        lend(bytes, (lent) => replica.received(connection, lent, 0, lent.length)),
+        lend(bytes, (lent) => replica.serveInput(connection, lent, 0, lent.length)),
       drained: () => replica.drained(connection),
       closed: () => replica.disconnected(connection),
     }

@@ -94,7 +94,7 @@ export class BareMember implements Member, ConsensusHost {
     return undefined
   }
 
-  received(): void {}
+  serveInput(): void {}
 
   drained(): void {}
 

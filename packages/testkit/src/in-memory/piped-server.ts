@@ -100,7 +100,7 @@ export class PipedServer implements RunningServer, ServerDriver {
         if (connection === undefined) link.close()
         return {
           received: (bytes) =>
-            this.#enter(() => connection && replica.received(connection, bytes, 0, bytes.length)),
+            this.#enter(() => connection && replica.serveInput(connection, bytes, 0, bytes.length)),
           disconnected: () => {
             this.#pipes.delete(pipe)
             this.#enter(() => connection && replica.disconnected(connection))

@@ -83,7 +83,7 @@ export class Dispatcher {
     return this.#taskCount > 0 || this.#requests.isBusy
   }
 
-  received(bytes: Uint8Array, start: number, end: number): void {
+  bufferInput(bytes: Uint8Array, start: number, end: number): void {
     this.#requests.append(bytes, start, end, this.#freshness.foreignEventAt)
   }
 

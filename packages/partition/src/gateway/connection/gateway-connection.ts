@@ -134,11 +134,11 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
 
   // Events from the gateway.
 
-  received(bytes: Uint8Array, start: number, end: number): void {
+  timestampInput(bytes: Uint8Array, start: number, end: number): void {
     this.receivedAtMs = this.#session.shared.front.nowMs
     this.#hasInputSinceTick = true
     this.#session.shared.front.leases.heard(this)
-    this.#dispatcher.received(bytes, start, end)
+    this.#dispatcher.bufferInput(bytes, start, end)
     this.takeInput()
   }
 

@@ -79,7 +79,7 @@ export class StreamClient {
   askInThisTurn(more: Partial<ChangesRequest>): void {
     const frame = this.client.frame(OpCode.readChanges, changesRequest, this.request(more))
     lend(frame, (lent) =>
-      this.#machine.member.received(this.client.connection, lent, 0, lent.length),
+      this.#machine.member.serveInput(this.client.connection, lent, 0, lent.length),
     )
   }
 

@@ -78,7 +78,7 @@ export interface ServedConnection extends ConnectionView {
 export interface ClientPortHandler<C> {
   /** Returns undefined if clients are not being served, in which case the connection is closed. */
   connected(link: SocketLink<C>): C | undefined
-  received(connection: C, bytes: Uint8Array, start: number, end: number): void
+  enterWithInput(connection: C, bytes: Uint8Array, start: number, end: number): void
   /** Everything written to the connection has been sent. */
   drained(connection: C): void
   disconnected(connection: C): void
@@ -329,8 +329,8 @@ export class ClientPort<C> implements LinkOwner<C> {
     return this.isDraining && link.isCounted ? undefined : this.#handler.connected(link)
   }
 
-  received(connection: C, bytes: Uint8Array, start: number, end: number): void {
-    this.#handler.received(connection, bytes, start, end)
+  forwardInput(connection: C, bytes: Uint8Array, start: number, end: number): void {
+    this.#handler.enterWithInput(connection, bytes, start, end)
   }
 
   drained(connection: C): void {

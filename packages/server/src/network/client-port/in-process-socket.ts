@@ -110,7 +110,7 @@ export class InProcessSocket implements ClientSocket {
     if (output.length > 0) this.#server?.drained()
     while (this.#state === 'open' && !this.#isPaused && this.#input.length > 0) {
       const bytes = this.#input.shift()!
-      this.#server?.received(bytes, bytes.length)
+      this.#server?.chunkRead(bytes, bytes.length)
     }
   }
 

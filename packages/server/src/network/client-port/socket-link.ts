@@ -31,7 +31,7 @@ export interface LinkOwner<C> {
   droppedCount: number
   readonly acceptJoin?: AcceptJoin | undefined
   connected(link: SocketLink<C>): C | undefined
-  received(connection: C, bytes: Uint8Array, start: number, end: number): void
+  forwardInput(connection: C, bytes: Uint8Array, start: number, end: number): void
   isWhitelisted(word: FourLetterWord): boolean
   answer(word: FourLetterWord, argument: Uint8Array, remoteAddress: string): WordAnswer
   reportWrongProtocol(link: SocketLink<C>, protocol: WrongProtocol): void
@@ -102,9 +102,9 @@ export class SocketLink<C> implements Complete<Omit<ClientLink, 'lane'>>, Socket
     return this.#socket.certificateName
   }
 
-  received(bytes: Uint8Array, end: number): void {
+  chunkRead(bytes: Uint8Array, end: number): void {
     this.#owner.receivedBytes += end
-    this.#receive(bytes, 0, end)
+    this.#dispatchByProtocol(bytes, 0, end)
     progressed()
   }
 
@@ -122,9 +122,9 @@ export class SocketLink<C> implements Complete<Omit<ClientLink, 'lane'>>, Socket
     progressed()
   }
 
-  #receive(bytes: Uint8Array, start: number, end: number): void {
+  #dispatchByProtocol(bytes: Uint8Array, start: number, end: number): void {
     if (this.isClosing || this.discardsInput) return
-    if (this.connection !== undefined) this.#owner.received(this.connection, bytes, start, end)
+    if (this.connection !== undefined) this.#owner.forwardInput(this.connection, bytes, start, end)
     else if (this.#join === undefined) this.#receiveOpening(bytes, start, end)
     else this.#join.received(new Uint8Array(bytes.subarray(start, end)))
   }
@@ -151,7 +151,7 @@ export class SocketLink<C> implements Complete<Omit<ClientLink, 'lane'>>, Socket
     switch (protocol.kind) {
       case 'frames': {
         this.#connect(this.#opening, 0, this.#openingLength)
-        if (start < end) this.#receive(bytes, start, end)
+        if (start < end) this.#dispatchByProtocol(bytes, start, end)
         break
       }
       case 'word':
@@ -172,7 +172,7 @@ export class SocketLink<C> implements Complete<Omit<ClientLink, 'lane'>>, Socket
   #connect(bytes: Uint8Array, start: number, end: number): void {
     this.connection = this.#owner.connected(this)
     if (this.connection === undefined) this.close()
-    else this.#owner.received(this.connection, bytes, start, end)
+    else this.#owner.forwardInput(this.connection, bytes, start, end)
   }
 
   #receiveJoin(isCertified: boolean, rest: Uint8Array): void {

@@ -102,7 +102,7 @@ export class BareSocket implements ClientSocket {
     const length = bytesRead > this.#readBytes ? bytesRead - this.#readBytes : this.#readAgain()
     this.#readBytes = bytesRead
     if (length < 0) this.destroy()
-    else if (length > 0) this.#listener!.received(readBuffer, length)
+    else if (length > 0) this.#listener!.chunkRead(readBuffer, length)
   }
 
   /**

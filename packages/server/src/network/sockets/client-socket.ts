@@ -9,7 +9,7 @@ export interface SocketPeer {
 /** The socket never calls its listener from within one of its own methods. */
 export interface SocketListener {
   /** `bytes[0, end)` are valid only during the call. The next read on any connection overwrites them. */
-  received(bytes: Uint8Array, end: number): void
+  chunkRead(bytes: Uint8Array, end: number): void
   /** Called when backpressure has ended and more can be written. */
   drained(): void
   /** Called once, regardless of which side closed the connection or why. */

@@ -17,7 +17,7 @@ export class StreamSocket implements ClientSocket {
   #listener: SocketListener | undefined
 
   constructor(connection: Accepted) {
-    this.#socket = readingSocket(connection, (bytes, end) => this.#listener?.received(bytes, end))
+    this.#socket = readingSocket(connection, (bytes, end) => this.#listener?.chunkRead(bytes, end))
     this.descriptor = plainDescriptorOf(this.#socket)
     this.#isEncrypted = 'encrypted' in this.#socket
     // 'close' follows an error, and a connection reset by the peer is not worth logging.

@@ -31,7 +31,7 @@ class Recorder implements ClientPortHandler<Recording> {
     return recording
   }
 
-  received(recording: Recording, bytes: Uint8Array, start: number, end: number): void {
+  enterWithInput(recording: Recording, bytes: Uint8Array, start: number, end: number): void {
     recording.text += Buffer.from(bytes.subarray(start, end)).toString('latin1')
   }
 

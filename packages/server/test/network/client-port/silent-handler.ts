@@ -4,7 +4,7 @@ import type { ClientPortHandler } from '../../../src/network/client-port/client-
 /** Takes connections, and serves nobody. */
 export const silentHandler: ClientPortHandler<ClientConnection> = {
   connected: () => undefined,
-  received() {},
+  enterWithInput() {},
   drained() {},
   disconnected() {},
   hasSession: () => false,

@@ -30,7 +30,7 @@ async function started(t: TestContext, { make, view }: Kind) {
   const start = (connection: Accepted): ClientSocket => {
     const socket = make(connection)
     socket.start({
-      received(bytes, end) {
+      chunkRead(bytes, end) {
         heard.text += Buffer.from(bytes.subarray(0, end)).toString()
         heard.onReceived()
       },

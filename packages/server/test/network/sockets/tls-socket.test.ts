@@ -45,7 +45,7 @@ async function started(
   const chunks: Buffer[] = []
   const heard = { chunks, buffers: new Set(), isClosed: false, onReceived: (): void => {} }
   near.start({
-    received(bytes, end) {
+    chunkRead(bytes, end) {
       heard.onReceived()
       heard.buffers.add(bytes.buffer)
       chunks.push(Buffer.from(bytes.subarray(0, end)))

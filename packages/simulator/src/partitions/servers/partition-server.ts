@@ -176,7 +176,8 @@ function acceptClient({ gateway }: PartitionNode, endpoint: Endpoint): void {
   const connection = gateway.connected(new SimulatedClientLink(endpoint))
   if (connection === undefined) return endpoint.close()
   endpoint.handler = {
-    received: (bytes) => lend(bytes, (lent) => gateway.received(connection, lent, 0, lent.length)),
+    received: (bytes) =>
+      lend(bytes, (lent) => gateway.serveInput(connection, lent, 0, lent.length)),
     drained: () => gateway.drained(connection),
     closed: () => gateway.disconnected(connection),
   }
