@@ -57,7 +57,7 @@ export class Server implements RunningServer {
       const own = { ...options, security, config: { ...config, superDigest } }
       const { core, views } = await assemble(own)
       server = new Server(core, operationsOf(core, views), () => {
-        options.copyLacked?.(core.files.space.ledger.takeCopyLack())
+        options.copyLacked?.(core.files.space.tally.takeCopyLack())
         release()
       })
       await server.#open(options.reloader)

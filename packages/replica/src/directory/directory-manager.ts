@@ -25,7 +25,7 @@ import type { ServerReplica } from '../composition/server-replica.ts'
 import { DataDirectory, type DirectoryPort } from './data-directory.ts'
 import { called, runTask, type Task } from './disk-task.ts'
 import { lackForCopy, makeRoom } from './make-room.ts'
-import { type SpaceLedger, type SpaceUsage, UsageMeter } from './space-ledger.ts'
+import { type SpaceTally, type SpaceUsage, UsageMeter } from './space-tally.ts'
 import { historyShareOf, planSpace, roomUnits, type SpacePlan, type Volumes } from './space-plan.ts'
 import { VolumeWatch } from './volume-watch.ts'
 
@@ -33,7 +33,7 @@ export interface KeeperParts {
   readonly port: DirectoryPort
   /** It has loaded its data, and has a disk. */
   readonly replica: ServerReplica
-  readonly ledger: SpaceLedger
+  readonly tally: SpaceTally
   readonly compressesSnapshots: boolean
   historyAgeMsMax(): number
   hasOpenFinding(): boolean
@@ -174,7 +174,7 @@ export class DirectoryManager {
     const directory = this.#directory
     const { replica } = parts
     const { copyFailure } = replica.upkeep!
-    parts.ledger.withdraw()
+    parts.tally.withdraw()
     if (copyFailure === undefined || !parts.isDiskFull(copyFailure)) return
     codeProbe('repair.copy-does-not-fit')
     const volumes = yield* called(parts.measureVolumes)
@@ -190,7 +190,7 @@ export class DirectoryManager {
     // The other groups may still be running, so the server frees their files later. It makes room for the log in any case.
     if (!volumes.isPartitioned || lack.volume === 'log') return
     const freedBytes = bytesOf(files, 'data') - bytesOf(yield* directory.inventory(), 'data')
-    parts.ledger.addCopyLack(Math.max(lack.bytes - freedBytes, 0))
+    parts.tally.addCopyLack(Math.max(lack.bytes - freedBytes, 0))
   }
 
   *#measure(revision: number | undefined): Task<Measurement> {
@@ -208,7 +208,7 @@ export class DirectoryManager {
       journal: this.journalSpan ?? 'off',
     }
     const usage = this.#meter.measure(files, surplusOf(files, known))
-    const total = parts.ledger.publish(usage)
+    const total = parts.tally.publish(usage)
     const measured = { files, situation: known, usage, total, plan: planSpace(volumes, total) }
     const reckoned = { ...measured, plan: planSpace(this.#reckon(volumes, measured), total) }
     const shortages = volumesOf(reckoned.plan).flatMap((it) => this.#shortageOn(it, reckoned))

@@ -5,7 +5,7 @@
  * is spare. A quarter of the spare space stays free, the history may take a quarter, and a snapshot is due after an eighth.
  */
 import type { Volume } from '@quorate/log/directory/file-kinds'
-import type { SpaceUsage } from './space-ledger.ts'
+import type { SpaceUsage } from './space-tally.ts'
 
 export interface Volumes {
   readonly freeBytes: number

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { noUsage, SpaceLedger } from '../../src/directory/space-ledger.ts'
+import { noUsage, SpaceTally } from '../../src/directory/space-tally.ts'
 import { historyShareOf, planSpace } from '../../src/directory/space-plan.ts'
 
 const gib = 2 ** 30
@@ -49,8 +49,8 @@ test('a store that takes most of its volume causes a warning, but is not slowed 
 })
 
 test('replicas share the reserve and the space of the history', () => {
-  const root = new SpaceLedger()
-  const group = new SpaceLedger(root.sums)
+  const root = new SpaceTally()
+  const group = new SpaceTally(root.sums)
   const busy = { ...tree, historyBytes: 2 * gib }
   group.publish(busy)
   const total = root.publish(tree)

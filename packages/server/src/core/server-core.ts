@@ -271,7 +271,7 @@ export class ServerCore {
       tracer: this.#options.tracer,
       openFeatures: this.#options.openGroupFeatures,
       memorySlots: this.pressure.slots,
-      spaceSums: this.files.space.ledger.sums,
+      spaceSums: this.files.space.tally.sums,
       machine: this.machine,
       log: this.unlimitedLog,
       driver: () => this.driver,

@@ -30,7 +30,7 @@ export interface ReplicaFilesOptions {
   readonly reports: ServerReports
   /** Whether the disk is full. No store is opened then. Default false. */
   readonly isDiskless?: boolean
-  /** Set for a data group. See `SpaceLedger`. */
+  /** Set for a data group. See `SpaceTally`. */
   readonly spaceSums?: BigInt64Array
   readonly chooseSyncMode: () => SyncMode
   /** Called after each fsync of the log. */
@@ -140,7 +140,7 @@ export class ReplicaFiles {
       upkeep,
       space: this.space,
       isRoot: this.#parts.spaceSums === undefined,
-      ledger: this.space.ledger,
+      tally: this.space.tally,
       snapshots,
       fileChanged: (path) => this.#marker.fileChanged(path),
     })

@@ -12,7 +12,7 @@ import {
   makeRoom,
   stoppedDataOf,
 } from '@quorate/replica/directory/make-room'
-import { SpaceLedger } from '@quorate/replica/directory/space-ledger'
+import { SpaceTally } from '@quorate/replica/directory/space-tally'
 import { corruptNewestSnapshot, isRepairing } from '../disk/file-damage.ts'
 import { codeOf, type SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { RoomSought, Survey } from '../history/directory-observation.ts'
@@ -80,7 +80,7 @@ export class SimulatedDirectory {
   readonly all: SimulatedDirectory[]
   readonly #parts: DirectoryParts
   readonly #random: Prng
-  readonly #ledger: SpaceLedger
+  readonly #tally: SpaceTally
   #manager: DirectoryManager | undefined
   #survey!: Survey
   #facts = { ...noFacts }
@@ -96,7 +96,7 @@ export class SimulatedDirectory {
   constructor(parts: DirectoryParts, root?: SimulatedDirectory) {
     this.#parts = parts
     this.#random = parts.world.random.fork(`directory of ${parts.host.name}`)
-    this.#ledger = new SpaceLedger(root && root.#ledger.sums)
+    this.#tally = new SpaceTally(root && root.#tally.sums)
     this.all = root?.all ?? []
     this.all.push(this)
     this.port = this.#newPort()
@@ -131,7 +131,7 @@ export class SimulatedDirectory {
     const manager = (this.#manager = new DirectoryManager({
       port,
       replica: withDispute(replica, () => this.trouble === 'dispute'),
-      ledger: this.#ledger,
+      tally: this.#tally,
       compressesSnapshots: false,
       historyAgeMsMax: () => undoAgeMsMax,
       hasOpenFinding: () => this.trouble === 'finding',
@@ -198,12 +198,12 @@ export class SimulatedDirectory {
       this.port.stop()
       if (this.replica!.upkeep!.copyFailure !== undefined) this.#roomSought(targetBytes, true)
     }
-    this.#ledger.withdraw()
+    this.#tally.withdraw()
   }
 
   /** Frees space for all replicas, none of which may be writing. @returns whether they can resume */
   makeRoom(): boolean {
-    const copyLackBytes = this.#ledger.takeCopyLack()
+    const copyLackBytes = this.#tally.takeCopyLack()
     if (copyLackBytes > 0) this.#free(estimatedLack(copyLackBytes), { isForOtherCopy: true })
     for (;;) {
       const usedBytes = this.#usedBytes

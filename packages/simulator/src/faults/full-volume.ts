@@ -1,5 +1,5 @@
 /** Another program fills a server's volume. */
-import { treeBytesOf } from '@quorate/replica/directory/space-ledger'
+import { treeBytesOf } from '@quorate/replica/directory/space-tally'
 import {
   basesOf,
   historyFrom,

@@ -8,7 +8,7 @@
 import { setTimeout } from 'node:timers/promises'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { InvariantError } from '@quorate/protocol/platform/invariant'
-import type { SpaceLedger } from '@quorate/replica/directory/space-ledger'
+import type { SpaceTally } from '@quorate/replica/directory/space-tally'
 import { describeDiskError } from '../../disk/disk-full.ts'
 import { alignedDelayMs } from '../../event-loop/timers.ts'
 import type { Machine } from '../../machine.ts'
@@ -31,7 +31,7 @@ export interface FileCheckParts extends Omit<RoundParts, keyof OwnParts> {
   readonly machine: Machine
   readonly meters: ServerMeters
   readonly isRoot: boolean
-  readonly ledger: Pick<SpaceLedger, 'isRootUnsaved'>
+  readonly tally: Pick<SpaceTally, 'isRootUnsaved'>
 }
 
 export const watchIntervalMs = 1_000
@@ -149,17 +149,17 @@ export class FileCheck {
   }
 
   #followRoot(): void {
-    const { driver, upkeep, isRoot, ledger } = this.#parts
-    if (isRoot || upkeep.isRootUnsaved === ledger.isRootUnsaved) return
+    const { driver, upkeep, isRoot, tally } = this.#parts
+    if (isRoot || upkeep.isRootUnsaved === tally.isRootUnsaved) return
     upkeep.isRootUnsaved = !upkeep.isRootUnsaved
     driver.enter(() => driver.replica.unsaved.review())
   }
 
   #setUnsaved(isUnsaved: boolean): void {
-    const { driver, upkeep, isRoot, ledger } = this.#parts
+    const { driver, upkeep, isRoot, tally } = this.#parts
     if (isUnsaved === upkeep.isUnsaved) return
     upkeep.isUnsaved = isUnsaved
-    if (isRoot) ledger.isRootUnsaved = isUnsaved
+    if (isRoot) tally.isRootUnsaved = isUnsaved
     this.#unsavedAtMs = isUnsaved ? performance.now() : -Infinity
     driver.enter(() => driver.replica.unsaved.review())
   }

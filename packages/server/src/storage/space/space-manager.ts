@@ -14,7 +14,7 @@ import { DataDirectory } from '@quorate/replica/directory/data-directory'
 import { DirectoryManager, type Measurement } from '@quorate/replica/directory/directory-manager'
 import { runTask } from '@quorate/replica/directory/disk-task'
 import { purgeOnce } from '@quorate/replica/directory/make-room'
-import { SpaceLedger, treeBytesOf } from '@quorate/replica/directory/space-ledger'
+import { SpaceTally, treeBytesOf } from '@quorate/replica/directory/space-tally'
 import type { SpacePlan, Volumes } from '@quorate/replica/directory/space-plan'
 import { alignedDelayMs } from '../../event-loop/timers.ts'
 import { replyWith } from '../../disk/background-files.ts'
@@ -33,7 +33,7 @@ export interface SpaceManagerParts {
   readonly machine: Machine
   readonly disk: Disk
   readonly log: LogSink<LogCode>
-  /** Set for a data group: the sums of the root group's ledger. */
+  /** Set for a data group: the sums of the root group's tally. */
   readonly spaceSums?: BigInt64Array
   readonly compact: () => Promise<void> | undefined
 }
@@ -53,7 +53,7 @@ const compactionRestFactor = 10
 
 export class SpaceManager {
   readonly gate: LogGate
-  readonly ledger: SpaceLedger
+  readonly tally: SpaceTally
   readonly warning: SpaceWarning
   /** Undefined before the start. */
   manager: DirectoryManager | undefined
@@ -90,7 +90,7 @@ export class SpaceManager {
     const { config, disk, log } = parts
     this.#parts = parts
     this.#port = new ServerDirectoryPort(disk, config, log)
-    this.ledger = new SpaceLedger(parts.spaceSums)
+    this.tally = new SpaceTally(parts.spaceSums)
     this.warning = new SpaceWarning(config, log)
     this.gate = new LogGate({
       grown: () => void this.review(),
@@ -106,14 +106,14 @@ export class SpaceManager {
   /** Call this when the replica has loaded its data. Files that are not on a real disk are only purged. */
   start(driver: ReplicaDriver, { hasRealFiles }: { readonly hasRealFiles: boolean }): void {
     const port = this.#port
-    const { ledger } = this
+    const { tally } = this
     const { replica } = driver
     this.#driver = driver
     this.#hasRealFiles = hasRealFiles
     const manager = (this.manager = new DirectoryManager({
       port,
       replica,
-      ledger,
+      tally,
       compressesSnapshots: compressesSnapshots(port.config),
       historyAgeMsMax: () => port.config.history?.ageMsMax ?? Infinity,
       hasOpenFinding: () => this.hasOpenFinding,
@@ -123,7 +123,7 @@ export class SpaceManager {
       measured: (measurement) => this.#measured(measurement),
     }))
     if (hasRealFiles && replica.changeJournal !== undefined) {
-      this.#archive = new UndoArchive({ port, driver, manager, threadCount: ledger.threadCount })
+      this.#archive = new UndoArchive({ port, driver, manager, threadCount: tally.threadCount })
       replica.changeJournal.archive = this.#archive
     }
     void this.#poll(0)

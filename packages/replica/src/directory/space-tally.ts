@@ -48,7 +48,7 @@ const threadCountAt = names.length
 const copyLackAt = names.length + 1
 const rootUnsavedAt = names.length + 2
 
-export class SpaceLedger {
+export class SpaceTally {
   readonly sums: BigInt64Array
   #own = noUsage
 
