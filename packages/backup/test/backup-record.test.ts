@@ -49,8 +49,8 @@ it('trusts its proof only up to its anchor, and only for its history', async () 
 it('offers no time of a backup whose logs have not been archived', async () => {
   const record = await recordOf(text)
   const fromMs = stored.archivedUntilMs! + 6_000
-  const { history } = stored
-  const facts = { history, serverId: 0, isPartitioned: false, zxid: 9, bytes: 1, fromMs }
+  const { history: chain } = stored
+  const facts = { history: chain, serverId: 0, isPartitioned: false, zxid: 9, bytes: 1, fromMs }
   const manifest = { format: 1, ...facts, starts: { 0: 9 }, ends: { 0: 9 } } as const
   record.stored({ path: '/c', manifest: { ...manifest, untilMs: fromMs - 1 } })
   assert.equal(record.current?.last?.path, '/c')

@@ -33,7 +33,7 @@ async function writerWith(committed: (number | 'gap' | 'down')[], failing = new 
   const starts = { 0: 5, 1: 5, 2: 5 }
   const release = (): void => void calls.push('release')
   const writer = new BackupWriter({
-    history: 'h',
+    chain: 'h',
     serverId: 1,
     retainCount: 1,
     source: {

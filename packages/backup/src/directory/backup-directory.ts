@@ -4,7 +4,7 @@
  *
  * 1. A file gets its name only when it is durable, and a manifest names only files that are durable and verified.
  * 2. A log file is never changed or replaced. Of two members that continue the same log, one fails and reads the log's end again.
- * 3. Only the backups of the given history are removed, and none whose manifest cannot be read.
+ * 3. Only the backups of the given chain are removed, and none whose manifest cannot be read.
  * 4. A backup that has lost its snapshot or a log file does not count towards the backups that are kept.
  */
 import { checkBackupConsistent, readBackup } from '@quorate/log/backup/read-backup'
@@ -78,21 +78,21 @@ export class BackupDirectory {
     return await this.#medium.list(this.#directory)
   }
 
-  async newest(history: string): Promise<NewestBackup | undefined> {
+  async newest(chain: string): Promise<NewestBackup | undefined> {
     let found: NewestBackup | undefined
     // Files are also missing if another member has just replaced the backup with a newer one.
     while (found?.isWhole !== true) {
-      const backup = (await this.#backupsOf(history)).at(-1)
+      const backup = (await this.#backupsOf(chain)).at(-1)
       if (backup === undefined || backup.path === found?.path) break
       found = await this.#withTails(backup)
     }
     return found
   }
 
-  /** The history's backups that have their snapshot, oldest first. */
-  async restorable(history: string): Promise<readonly StoredBackup[]> {
+  /** The chain's backups that have their snapshot, oldest first. */
+  async restorable(chain: string): Promise<readonly StoredBackup[]> {
     const found: StoredBackup[] = []
-    for (const backup of await this.#backupsOf(history))
+    for (const backup of await this.#backupsOf(chain))
       if (await this.#medium.hasSnapshot(backup)) found.push(backup)
     return found
   }
@@ -128,10 +128,10 @@ export class BackupDirectory {
   }
 
   /** Removes what earlier attempts have left, and creates the folder of a new backup. @returns its path */
-  async begin(history: string): Promise<string> {
+  async begin(chain: string): Promise<string> {
     // What cannot be removed must not prevent a backup. `prune` reports it.
-    await this.#removeAbandoned(history).catch(() => {})
-    const path = `${this.#directory}/${history}/${compactTime(this.#environment.wallMs)}${this.#suffix}`
+    await this.#removeAbandoned(chain).catch(() => {})
+    const path = `${this.#directory}/${chain}/${compactTime(this.#environment.wallMs)}${this.#suffix}`
     await this.#medium.create(path)
     return path
   }
@@ -166,22 +166,22 @@ export class BackupDirectory {
     await this.#medium.writeManifest(backup, `${JSON.stringify(backup.manifest)}\n`)
   }
 
-  /** Removes the history's oldest backups, except those in `keptPaths`. */
-  async prune(history: string, retainCount: number, keptPaths: readonly string[]): Promise<void> {
-    const old = [...(await this.#backupsOf(history))]
+  /** Removes the chain's oldest backups, except those in `keptPaths`. */
+  async prune(chain: string, retainCount: number, keptPaths: readonly string[]): Promise<void> {
+    const old = [...(await this.#backupsOf(chain))]
     for (let count = 0; count < retainCount && old.length > 0;)
       if (await this.isWhole(old.pop()!)) count++
     for (const { path } of old) if (!keptPaths.includes(path)) await this.remove(path)
-    await this.#removeAbandoned(history)
+    await this.#removeAbandoned(chain)
   }
 
   remove(path: string): Promise<void> {
     return this.#medium.remove(path)
   }
 
-  async #removeAbandoned(history: string): Promise<void> {
+  async #removeAbandoned(chain: string): Promise<void> {
     const medium = this.#medium
-    const parent = `${this.#directory}/${history}`
+    const parent = `${this.#directory}/${chain}`
     for (const name of await medium.list(parent)) {
       const path = `${parent}/${name}`
       if (!backupFolderPattern.test(name)) continue
@@ -192,9 +192,9 @@ export class BackupDirectory {
     }
   }
 
-  async #backupsOf(history: string): Promise<readonly StoredBackup[]> {
-    const backups = await this.#medium.backupsIn(`${this.#directory}/${history}`)
-    return backups.filter(({ manifest }) => manifest.history === history)
+  async #backupsOf(chain: string): Promise<readonly StoredBackup[]> {
+    const backups = await this.#medium.backupsIn(`${this.#directory}/${chain}`)
+    return backups.filter(({ manifest }) => manifest.history === chain)
   }
 
   /** Undefined if the last file is damaged. @param zxids those in the names of the group's log files */

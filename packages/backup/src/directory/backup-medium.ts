@@ -10,7 +10,7 @@ export type Verify = (disk: Disk, path: string) => Promise<void>
 export interface BackupMedium {
   /** The names in a folder, which need not exist. */
   list(folder: string): Awaitable<readonly string[]>
-  /** Those in a history's folder that have a valid manifest, oldest first. */
+  /** Those in a chain's folder that have a valid manifest, oldest first. */
   backupsIn(folder: string): Awaitable<readonly StoredBackup[]>
   /** Whether the snapshot exists, with the size that the manifest records. */
   hasSnapshot(backup: StoredBackup): Awaitable<boolean>

@@ -18,10 +18,10 @@ export async function chooseBackup(
   { toZxid, toTimeMs }: RestorePoint,
   { files, fetch }: RestorePorts,
 ): Promise<StoredBackup> {
-  const histories = historiesOf(backups)
-  checkSuccession(histories, toTimeMs !== undefined)
+  const chains = chainsOf(backups)
+  checkSuccession(chains, toTimeMs !== undefined)
   if (toZxid !== undefined) return chooseByZxid(backups, toZxid)
-  if (toTimeMs === undefined) return histories.at(-1)!.toSorted(byProgress).at(-1)!
+  if (toTimeMs === undefined) return chains.at(-1)!.toSorted(byProgress).at(-1)!
   // A backup during which the clock jumped ahead also claims the times that were skipped. The nearest start is the true one.
   const covering = backups
     .toSorted((a, b) => a.manifest.fromMs - b.manifest.fromMs)
@@ -38,14 +38,14 @@ export async function chooseBackup(
   )
 }
 
-function historiesOf(backups: Backups): readonly Backups[] {
+function chainsOf(backups: Backups): readonly Backups[] {
   return [...Map.groupBy(backups, ({ manifest }) => manifest.history).values()]
 }
 
 /**
- * A time, or the epochs that a wipe has left, can select the history of an ensemble that has lost its data.
+ * A time, or the epochs that a wipe has left, can select the chain of an ensemble that has lost its data.
  * @param isEmpty whether the restored tree has only the system nodes
- * @returns a warning, unless the history is the first or comes from a restore
+ * @returns a warning, unless the chain is the first or comes from a restore
  * @throws BackupError BACKUP_AMBIGUOUS
  */
 export function checkOrigin(
@@ -53,16 +53,13 @@ export function checkOrigin(
   all: Backups,
   isEmpty: boolean,
 ): string | undefined {
-  const histories = historiesOf(all)
-  const at = histories.findIndex((each) => each.includes(chosen))
+  const chains = chainsOf(all)
+  const at = chains.findIndex((each) => each.includes(chosen))
   const folder = parentOf(chosen.path)
-  if (isEmpty && histories.length > 1)
-    throw ambiguous(
-      `The tree in ${folder} is empty, and the directory has other backups`,
-      histories,
-    )
-  if (at === 0 || isRestored(histories[at]!, histories[at - 1]!)) return undefined
-  return `${folder} does not continue the history before it, and may be of an ensemble that has lost its data. The histories are: ${describeHistories(histories)}.`
+  if (isEmpty && chains.length > 1)
+    throw ambiguous(`The tree in ${folder} is empty, and the directory has other backups`, chains)
+  if (at === 0 || isRestored(chains[at]!, chains[at - 1]!)) return undefined
+  return `${folder} does not continue the history before it, and may be of an ensemble that has lost its data. The histories are: ${describeChains(chains)}.`
 }
 
 /** Zxids decide, because the backups may come from members whose clocks differ. */
@@ -77,17 +74,17 @@ export function highestZxidOf(backups: Backups): Zxid {
 }
 
 /**
- * Histories that overlap in time belong to different ensembles. So may a later one that does not continue in a later epoch, as a restored
+ * Chains that overlap in time belong to different ensembles. So may a later one that does not continue in a later epoch, as a restored
  * one does: it may be an empty ensemble that has replaced the lost one.
  */
-function checkSuccession(histories: readonly Backups[], isByTime: boolean): void {
+function checkSuccession(chains: readonly Backups[], isByTime: boolean): void {
   const follows = (later: Backups, earlier: Backups): boolean =>
     earlier.at(-1)!.manifest.untilMs < later[0]!.manifest.fromMs &&
     (isByTime || isRestored(later, earlier))
-  if (histories.slice(1).every((later, at) => follows(later, histories[at]!))) return
+  if (chains.slice(1).every((later, at) => follows(later, chains[at]!))) return
   throw ambiguous(
     'The directory holds the backups of more than one ensemble, or of one whose data was wiped, rolled back or copied',
-    histories,
+    chains,
   )
 }
 
@@ -95,13 +92,13 @@ function isRestored(later: Backups, earlier: Backups): boolean {
   return epochIn(later[0]!) - epochIn(earlier.at(-1)!) >= restoreEpochMargin / 2
 }
 
-function ambiguous(problem: string, histories: readonly Backups[]): BackupError {
-  const message = `${problem}. Name one of these instead: ${describeHistories(histories)}.`
+function ambiguous(problem: string, chains: readonly Backups[]): BackupError {
+  const message = `${problem}. Name one of these instead: ${describeChains(chains)}.`
   return new BackupError('BACKUP_AMBIGUOUS', message)
 }
 
-function describeHistories(histories: readonly Backups[]): string {
-  const texts = histories.map((each) => {
+function describeChains(chains: readonly Backups[]): string {
+  const texts = chains.map((each) => {
     const { path, manifest } = each.at(-1)!
     return `${parentOf(path)} (${describeRanges(each)}, last snapshot ${manifest.bytes} bytes)`
   })

@@ -25,8 +25,8 @@ export async function checkClocks(
   ports: RestorePorts,
 ): Promise<void> {
   const { files, warn } = ports
-  const history = all.filter(({ manifest }) => manifest.history === chosen.manifest.history)
-  const later = history.slice(history.indexOf(chosen) + 1)
+  const chain = all.filter(({ manifest }) => manifest.history === chosen.manifest.history)
+  const later = chain.slice(chain.indexOf(chosen) + 1)
   for (const rival of later.toReversed())
     if (await goesBackTo(toTimeMs, { chosen, later: rival }, ports))
       throw new BackupError(

@@ -7,7 +7,7 @@ import type { Disk } from '@quorate/log/disk/disk'
 import {
   backupFolderPattern,
   findBackups,
-  historyPattern,
+  chainPattern,
   manifestName,
   type StoredBackup,
 } from '@quorate/log/backup/stored-backups'
@@ -36,11 +36,11 @@ export async function highestZxidAround(
 ): Promise<Zxid> {
   // A link may lead into a backup directory, or out of one.
   const paths = [folder ?? backup, ...logs].flatMap((it) => [it, targetOf(it)])
-  const histories = paths.flatMap((it) => historyAround(disk, it) ?? [])
-  if (histories.length === 0) return sourceZxid
+  const chains = paths.flatMap((it) => chainAround(disk, it) ?? [])
+  if (chains.length === 0) return sourceZxid
   const backups: StoredBackup[] = []
   const unchecked = new Set<string>()
-  const namesByDirectory = Map.groupBy([...histories.map(parentOf), ...histories], targetOf)
+  const namesByDirectory = Map.groupBy([...chains.map(parentOf), ...chains], targetOf)
   for (const [directory = ''] of namesByDirectory.values())
     try {
       // The manifests below the named folder are already there.
@@ -52,10 +52,10 @@ export async function highestZxidAround(
       if (!(error instanceof Error && 'code' in error)) throw error
       unchecked.add(`Cannot list ${directory}: ${error.message.trim().replace(/\.$/, '')}.`)
     }
-  const history = histories[0]!
+  const chain = chains[0]!
   const isAlone = new Set(backups.map(({ manifest }) => manifest.history)).size <= 1
-  if (isAlone && unchecked.size === 0 && parentOf(history) !== backup)
-    unchecked.add(`No other history is beside ${history}, which may be a copy.`)
+  if (isAlone && unchecked.size === 0 && parentOf(chain) !== backup)
+    unchecked.add(`No other history is beside ${chain}, which may be a copy.`)
   const [reason] = unchecked
   if (reason !== undefined && epoch === undefined)
     warn(
@@ -64,13 +64,13 @@ export async function highestZxidAround(
   return backups.length === 0 ? sourceZxid : Math.max(sourceZxid, highestZxidOf(backups))
 }
 
-/** The folder of the history that a file or folder is part of. A history or a backup may have been renamed. */
-function historyAround(disk: Disk, path: string): string | undefined {
+/** The folder of the chain that a file or folder is part of. A chain or a backup may have been renamed. */
+function chainAround(disk: Disk, path: string): string | undefined {
   const name = nameOf(path)
-  if (historyPattern.test(name)) return path
+  if (chainPattern.test(name)) return path
   const isBackup = fileSize(disk, `${path}/${manifestName}`) > 0
   if (isBackup || backupFolderPattern.test(name)) return parentOf(path)
   // Only the files of the layout count, so that an unrelated `backup.json` further up is ignored.
   const isInside = /^(?:snapshot\..+|version-2|groups|\d+)$/.test(name)
-  return isInside ? historyAround(disk, parentOf(path)) : undefined
+  return isInside ? chainAround(disk, parentOf(path)) : undefined
 }

@@ -1,5 +1,5 @@
 /**
- * Decides whether this server's data descends from what a history has archived. Only then may the server extend the history and remove
+ * Decides whether this server's data descends from what a chain has archived. Only then may the server extend the chain and remove
  * its old backups. ADR 49 has the reasons.
  *
  * 1. The log is evidence if it has the archive's last transaction, and continues from there without a gap into the current epoch.
@@ -46,24 +46,24 @@ export class BackupLineage {
     return refreshing
   }
 
-  /** @param newest undefined if this member's directory has no backup of the history */
+  /** @param newest undefined if this member's directory has no backup of the chain */
   async continues(newest: NewestBackup | undefined): Promise<boolean> {
     await this.refresh()
     const { proven } = this.#record
     if (newest === undefined) return proven !== undefined
-    const { history, ends } = newest.manifest
+    const { history: chain, ends } = newest.manifest
     for (const group of [0, ...this.#source.dataGroups]) {
       if ((ends[group] ?? 0) <= (proven?.[group] ?? (group === 0 ? -1 : 0))) continue
       const tail = newest.tailByGroup.get(group)
       if (tail === undefined || (await this.#trace(group, tail)) !== 'continuous') return false
     }
-    this.#record.prove(history, ends)
+    this.#record.prove(chain, ends)
     return true
   }
 
   /** Notes that transactions from this server's log have extended the archive. */
-  extended(history: string, ends: GroupZxids): void {
-    if (this.#record.proven !== undefined) this.#record.prove(history, ends)
+  extended(chain: string, ends: GroupZxids): void {
+    if (this.#record.proven !== undefined) this.#record.prove(chain, ends)
   }
 
   async #refresh(): Promise<void> {

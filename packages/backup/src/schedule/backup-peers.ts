@@ -1,7 +1,7 @@
 /** How the members that have a backup directory learn each other's state, and agree on the one that takes the backups. */
 import type { GroupZxids } from '@quorate/log/backup/stored-backups'
 import type { BackupClock } from '../environment.ts'
-import type { HistoryRecord } from './backup-record.ts'
+import type { ChainRecord } from './backup-record.ts'
 import type { ListedBackup } from './scheduled-backups.ts'
 
 /** The connection failed, the member closed it without an answer, or no answer arrived in time. */
@@ -38,7 +38,7 @@ export interface MemberReport {
   readonly isFailureOutdated?: boolean
   /** Why old backups could not be removed. Unlike a failure, it does not make another member take over. */
   readonly pruneProblem?: string | undefined
-  readonly record?: HistoryRecord | undefined
+  readonly record?: ChainRecord | undefined
   /** See `BackupLineage`. */
   readonly proven?: GroupZxids | undefined
   /** See `BackupVolume`. */
@@ -70,7 +70,7 @@ const listMsMax = 15_000
 export class BackupPeers {
   /** The ready members' answers to the last survey. */
   reports: readonly MemberReport[] = []
-  /** The surveys in a row in which a member that may be running gave no answer, or knew a history but was not ready. */
+  /** The surveys in a row in which a member that may be running gave no answer, or knew a chain but was not ready. */
   incompleteSurveyCount = 0
   readonly #parts: PeersParts
   readonly #pauseById = new Map<number, Pause>()

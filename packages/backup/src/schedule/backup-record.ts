@@ -1,6 +1,6 @@
 /**
  * What a server knows about the backups of its ensemble. The members exchange it, and each keeps it in `version-2/backups.json`, which is
- * lost with the data and removed by a restore. The history is how they tell their own backups from others in the same directory.
+ * lost with the data and removed by a restore. The chain is how they tell their own backups from others in the same directory.
  */
 import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
@@ -10,7 +10,7 @@ import {
   backupRecordName,
   compareZxids,
   type GroupZxids,
-  historyPattern,
+  chainPattern,
   type StoredBackup,
 } from '@quorate/log/backup/stored-backups'
 import { replyOf } from '@quorate/log/disk/background'
@@ -23,11 +23,11 @@ import type { BackupEnvironment } from '../environment.ts'
 import { parentOf } from '../paths.ts'
 import type { LastBackup } from './backup-status.ts'
 
-export interface HistoryRecord {
+export interface ChainRecord {
   readonly format: 1
   readonly history: string
   readonly startedAtMs: number
-  /** A recent epoch of the history. A restore or a recovery skips many. */
+  /** A recent epoch of the chain. A restore or a recovery skips many. */
   readonly epoch: number
   readonly last?: LastBackup | undefined
   readonly archivedUntilMs?: number | undefined
@@ -41,7 +41,7 @@ interface LocalRecord {
   readonly proven?: GroupZxids | undefined
 }
 
-type StoredRecord = HistoryRecord & { readonly local?: LocalRecord | undefined }
+type StoredRecord = ChainRecord & { readonly local?: LocalRecord | undefined }
 
 type RecordEnvironment = Pick<BackupEnvironment, 'wallMs' | 'randomHex' | 'locationOf'>
 
@@ -49,14 +49,14 @@ const clockErrorMsMax = 60_000
 const fileBytesMax = 1_048_576
 
 export class BackupRecord {
-  /** The last folder of a history that this member has seen in its backup directory. */
+  /** The last folder of a chain that this member has seen in its backup directory. */
   folder: string | undefined
   /** A recent transaction of the data that this record describes. */
   anchor: LogCursor | undefined
   readonly #disk: Disk
   readonly #directory: string
   readonly #environment: RecordEnvironment
-  #current: HistoryRecord | undefined
+  #current: ChainRecord | undefined
   #proven: GroupZxids | undefined
   #location: string | undefined
   #savedKey: string | undefined
@@ -68,11 +68,11 @@ export class BackupRecord {
   }
 
   /** Undefined until the ensemble has begun to take backups. */
-  get current(): HistoryRecord | undefined {
+  get current(): ChainRecord | undefined {
     return this.#current
   }
 
-  /** How far the current history's archive is the past of any data that has the anchor. */
+  /** How far the current chain's archive is the past of any data that has the anchor. */
   get proven(): GroupZxids | undefined {
     return this.#current && this.#proven
   }
@@ -101,9 +101,9 @@ export class BackupRecord {
     return undefined
   }
 
-  /** Notes that the data descends from this point of that history's archive. */
-  prove(history: string | undefined, zxids: GroupZxids | undefined): void {
-    if (history !== this.#current?.history || zxids?.[0] === undefined) return
+  /** Notes that the data descends from this point of that chain's archive. */
+  prove(chain: string | undefined, zxids: GroupZxids | undefined): void {
+    if (chain !== this.#current?.history || zxids?.[0] === undefined) return
     if (!Object.values(zxids).every(Number.isSafeInteger)) return
     if (this.#proven === undefined || compareZxids(zxids, this.#proven) > 0) this.#proven = zxids
   }
@@ -112,21 +112,21 @@ export class BackupRecord {
     this.#proven = undefined
   }
 
-  /** Forgets the history if the data has been restored or recovered since. */
+  /** Forgets the chain if the data has been restored or recovered since. */
   enterEpoch(epoch: number): void {
     const current = this.#current
     this.#current = current && isOfEpoch(current, epoch) ? { ...current, epoch } : undefined
   }
 
-  /** Begins a history that replaces the current one on all members. */
-  begin(epoch: number): HistoryRecord {
+  /** Begins a chain that replaces the current one on all members. */
+  begin(epoch: number): ChainRecord {
     const startedAtMs = Math.max(this.#environment.wallMs, (this.#current?.startedAtMs ?? 0) + 1)
-    const history = `history-${compactTime(startedAtMs)}-${this.#environment.randomHex(3)}`
+    const chain = `history-${compactTime(startedAtMs)}-${this.#environment.randomHex(3)}`
     this.#proven = { 0: 0 }
-    return (this.#current = { format: 1, history, startedAtMs, epoch })
+    return (this.#current = { format: 1, history: chain, startedAtMs, epoch })
   }
 
-  /** Takes in another member's record. The newer of two histories wins. */
+  /** Takes in another member's record. The newer of two chains wins. */
   merge(value: unknown, epoch: number): void {
     const own = this.#current
     const other = recordOf(value)
@@ -137,10 +137,10 @@ export class BackupRecord {
   }
 
   stored({ path, manifest }: StoredBackup): void {
-    const { history, fromMs: timeMs, untilMs, zxid, bytes, serverId } = manifest
+    const { history: chain, fromMs: timeMs, untilMs, zxid, bytes, serverId } = manifest
     // A backup covers no time until its logs have been archived.
     const archivedUntilMs = untilMs < timeMs ? undefined : untilMs
-    this.#add({ history, last: { timeMs, zxid, bytes, serverId, path }, archivedUntilMs })
+    this.#add({ history: chain, last: { timeMs, zxid, bytes, serverId, path }, archivedUntilMs })
   }
 
   /** Writes the file if more than the time of the archive's end has changed. A failure is repaired by the next call. */
@@ -162,7 +162,7 @@ export class BackupRecord {
     return `${this.#directory}/${backupRecordName}`
   }
 
-  #add(other: Pick<HistoryRecord, 'history' | 'last' | 'archivedUntilMs'>): void {
+  #add(other: Pick<ChainRecord, 'history' | 'last' | 'archivedUntilMs'>): void {
     const own = this.#current
     if (own?.history !== other.history || other.last === undefined) return
     const nowMs = this.#environment.wallMs
@@ -181,13 +181,13 @@ function isLater(timeMs: number | undefined, thanMs: number | undefined, nowMs: 
   return Math.max(timeMs, thanMs) > limitMs ? timeMs < thanMs : timeMs > thanMs
 }
 
-function isOfEpoch(record: HistoryRecord, epoch: number): boolean {
+function isOfEpoch(record: ChainRecord, epoch: number): boolean {
   return Math.abs(record.epoch - epoch) < restoreEpochMargin / 2
 }
 
-function recordOf(value: unknown): HistoryRecord | undefined {
+function recordOf(value: unknown): ChainRecord | undefined {
   const { local: _local, ...record } = (value ?? {}) as StoredRecord
-  if (record.format !== 1 || !historyPattern.test(record.history)) return undefined
+  if (record.format !== 1 || !chainPattern.test(record.history)) return undefined
   const { startedAtMs, epoch, last, archivedUntilMs = 0 } = record
   const numbers = last === undefined ? [] : [last?.timeMs, last?.zxid, last?.bytes, last?.serverId]
   const areNumbers = [startedAtMs, epoch, archivedUntilMs, ...numbers].every(Number.isSafeInteger)

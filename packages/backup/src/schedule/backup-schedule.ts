@@ -54,7 +54,7 @@ const clockErrorMsMax = 1_000
 /** One failed round is normal during an election. */
 const failedRoundsMin = 2
 const failedRoundsPerLog = 60
-const historySurveysMax = 5
+const chainSurveysMax = 5
 /** Requests to a bucket cost money. An idle ensemble, or one whose bucket keeps failing, uses it only once in this many periods. */
 const sparingPeriods = 6
 const bucketPace: Pace = { idleMs: sparingPeriods * periodMsMax, inspectMs: 600_000 }
@@ -239,10 +239,10 @@ export class BackupSchedule implements ScheduledBackups {
     return this.#isLoaded && !this.#isStopped && this.#parts.health.canBackUp
   }
 
-  /** A new member must not begin a second history only because the members that know the first are slow to answer. */
-  get #awaitsHistory(): boolean {
+  /** A new member must not begin a second chain only because the members that know the first are slow to answer. */
+  get #awaitsChain(): boolean {
     const count = this.#peers.incompleteSurveyCount
-    return this.#record.current === undefined && count > 0 && count < historySurveysMax
+    return this.#record.current === undefined && count > 0 && count < chainSurveysMax
   }
 
   get #isFailureOutdated(): boolean {
@@ -311,7 +311,7 @@ export class BackupSchedule implements ScheduledBackups {
     const rivals = reports.filter((other) => isPreferred(other, this.#report))
     if (!this.#isActive) {
       const isNext = rivals.length === 0 && this.#peers.active === undefined
-      if (isNext && !this.#awaitsHistory) await this.#claim()
+      if (isNext && !this.#awaitsChain) await this.#claim()
     } else if (rivals.some(({ isActive }) => isActive || this.#taking === undefined)) this.#resign()
     if (!this.#isActive && this.#isReady) await this.#inspectVolume()
     if (!this.#isActive || !this.#isReady) return 0
@@ -368,10 +368,10 @@ export class BackupSchedule implements ScheduledBackups {
 
   #currentWriter(): BackupWriter {
     if (!this.#isActive || !this.#isReady) throw new Error('Another member takes the backups now')
-    const { history } = this.#record.current ?? this.#record.begin(this.#source.epoch)
-    if (this.#writer?.history !== history) this.#closeWriter()
+    const { history: chain } = this.#record.current ?? this.#record.begin(this.#source.epoch)
+    if (this.#writer?.chain !== chain) this.#closeWriter()
     return (this.#writer ??= new BackupWriter({
-      history,
+      chain,
       serverId: this.#serverId,
       retainCount: this.#parts.settings.retainCount,
       source: this.#source,
@@ -381,7 +381,7 @@ export class BackupSchedule implements ScheduledBackups {
       volume: this.#volume,
       lineage: this.#lineage,
       ended: (backup, reason) => this.#archiveEnded(backup, reason),
-      diverged: () => this.#diverged(history),
+      diverged: () => this.#diverged(chain),
     }))
   }
 
@@ -424,9 +424,9 @@ export class BackupSchedule implements ScheduledBackups {
     this.#endedEarlyCount++
   }
 
-  #diverged(history: string): void {
+  #diverged(chain: string): void {
     this.#warnEnded(
-      `Nothing shows that the data of this server continues the backups of ${history}. It may have been wiped, rolled back or replaced. Those backups are kept, and a new history begins.`,
+      `Nothing shows that the data of this server continues the backups of ${chain}. It may have been wiped, rolled back or replaced. Those backups are kept, and a new history begins.`,
     )
     this.#endedEarlyCount++
     this.#record.begin(this.#source.epoch)
@@ -439,8 +439,8 @@ export class BackupSchedule implements ScheduledBackups {
 
   async #listHere(): Promise<readonly ListedBackup[]> {
     if (!this.#isActive) throw new Error('Another member takes the backups now')
-    const history = this.#record.current?.history
-    const backups = history === undefined ? [] : await this.#directory.call('restorable', history)
+    const chain = this.#record.current?.history
+    const backups = chain === undefined ? [] : await this.#directory.call('restorable', chain)
     return backups.map(({ path, manifest: { fromMs, untilMs, bytes } }) => ({
       path,
       fromMs,
@@ -451,7 +451,7 @@ export class BackupSchedule implements ScheduledBackups {
 
   async #takeHere(): Promise<void> {
     await this.#taking?.catch(() => {})
-    // This also shows whether the backups in the directory are still of this history.
+    // This also shows whether the backups in the directory are still of this chain.
     await this.#archive()
     await this.#take()
   }

@@ -18,7 +18,7 @@ export class VolumeError extends DirectoryError {}
 export class BackupVolume {
   readonly #parts: VolumeParts
   #isLost = false
-  #checkedHistory: string | undefined
+  #checkedChain: string | undefined
 
   constructor(parts: VolumeParts) {
     this.#parts = parts
@@ -29,23 +29,23 @@ export class BackupVolume {
     return this.#isLost ? this.#parts.settings.directory : undefined
   }
 
-  /** Whether this member has yet to look for the history. It must learn that the directory is shared before it takes over. */
-  isUnchecked(history: string): boolean {
+  /** Whether this member has yet to look for the chain. It must learn that the directory is shared before it takes over. */
+  isUnchecked(chain: string): boolean {
     const { record, settings } = this.#parts
-    return this.#checkedHistory !== history && record.folder !== `${settings.directory}/${history}`
+    return this.#checkedChain !== chain && record.folder !== `${settings.directory}/${chain}`
   }
 
-  /** @throws DirectoryError unless the history's folder exists or may be created */
-  async check(history: string): Promise<void> {
+  /** @throws DirectoryError unless the chain's folder exists or may be created */
+  async check(chain: string): Promise<void> {
     const { record, settings, peers } = this.#parts
     const { directory, problem } = settings
-    this.#checkedHistory = history
+    this.#checkedChain = chain
     if (problem !== undefined) throw new VolumeError(problem)
     // A bucket has no mount point, so new backups in an emptied one are as safe as the old ones were.
     if (this.#parts.directory.isBucket) return
     const names = await this.#parts.directory.call('list')
-    const folder = `${directory}/${history}`
-    if (names.includes(history)) record.folder = folder
+    const folder = `${directory}/${chain}`
+    if (names.includes(chain)) record.folder = folder
     const seen = parentOf(record.folder ?? '') === directory ? record.folder : undefined
     this.#isLost = seen !== undefined && !names.includes(nameOf(seen))
     const isLostElsewhere = peers.reports.some(({ lostDirectory }) => lostDirectory === directory)

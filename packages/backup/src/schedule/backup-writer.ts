@@ -1,11 +1,11 @@
 /**
- * Takes the backups of one history, and archives the log into them.
+ * Takes the backups of one chain, and archives the log into them.
  *
  * 1. A backup's logs continue its snapshot without a gap, and hold only committed transactions. If no replica can continue them, they end.
  * 2. A backup is continued until the next one covers the same time, so every moment can be restored from one of them.
  * 3. The root group is archived first. The data groups' logs then have everything that its checkpoints and moves refer to.
  * 4. Old backups are removed only after a new one has been verified.
- * 5. Nothing is added or removed without evidence that the server's data continues the history.
+ * 5. Nothing is added or removed without evidence that the server's data continues the chain.
  * 6. A manifest describes a moment that was sampled before the round wrote anything, so a slow directory does not spread it out.
  * 7. A backup that has lost a file ends, because nothing after that file can be restored.
  */
@@ -25,7 +25,7 @@ import type { BackupSource } from './backup-source.ts'
 import type { BackupVolume } from './backup-volume.ts'
 
 export interface WriterParts {
-  readonly history: string
+  readonly chain: string
   readonly serverId: number
   readonly retainCount: number
   readonly source: Pick<
@@ -40,7 +40,7 @@ export interface WriterParts {
   readonly lineage: Pick<BackupLineage, 'proven' | 'continues' | 'extended'>
   /** The transactions that follow the logs of this backup have been purged, or its own files are lost. */
   readonly ended: (backup: StoredBackup, reason: 'gap' | 'lost') => void
-  /** The server's data does not continue the history, or nothing shows that it does. The writer has closed itself. */
+  /** The server's data does not continue the chain, or nothing shows that it does. The writer has closed itself. */
   readonly diverged: () => void
 }
 
@@ -69,7 +69,7 @@ const syncPollsMax = 500
 const clockErrorMsMax = 1_000
 
 export class BackupWriter {
-  readonly history: string
+  readonly chain: string
   retainCount: number
   readonly #parts: WriterParts
   /** Oldest first. Undefined until the directory has been read. */
@@ -84,7 +84,7 @@ export class BackupWriter {
   #inspectedAtMs = 0
 
   constructor(parts: WriterParts) {
-    this.history = parts.history
+    this.chain = parts.chain
     this.retainCount = parts.retainCount
     this.#parts = parts
   }
@@ -103,10 +103,10 @@ export class BackupWriter {
   }
 
   async take(): Promise<StoredBackup> {
-    const { history } = this.#parts
+    const { chain } = this.#parts
     await this.#readNewest()
     // The folder comes first, so that an unusable directory costs no snapshot.
-    const path = await this.#call('begin', history)
+    const path = await this.#call('begin', chain)
     let backup: StoredBackup
     try {
       const manifest = await this.#store(path)
@@ -130,7 +130,7 @@ export class BackupWriter {
   /** Removes old backups, after this one has been taken. */
   prune(taken: StoredBackup): Promise<void> {
     const keptPaths = [taken, ...this.#open!].map(({ path }) => path)
-    return this.#call('prune', this.history, this.retainCount, keptPaths)
+    return this.#call('prune', this.chain, this.retainCount, keptPaths)
   }
 
   /** The work in progress fails at its next step. */
@@ -150,7 +150,7 @@ export class BackupWriter {
   async #add(backup: StoredBackup): Promise<void> {
     await this.#call('writeManifest', backup)
     const { starts, checksums } = backup.manifest
-    this.#parts.lineage.extended(this.history, starts)
+    this.#parts.lineage.extended(this.chain, starts)
     const groups = Object.keys(starts).map(Number)
     const tailByGroup = new Map(
       groups.map((it) => [it, { zxid: starts[it]!, checksum: checksums?.[it] }]),
@@ -162,7 +162,7 @@ export class BackupWriter {
   }
 
   async #store(path: string): Promise<BackupManifest> {
-    const { history, serverId, source } = this.#parts
+    const { chain, serverId, source } = this.#parts
     const untilMs = this.#parts.clock.wallMs - 1
     const snapshot = await source.takeSnapshot()
     const fromMs = this.#parts.clock.wallMs
@@ -176,7 +176,7 @@ export class BackupWriter {
       const { structureBytes } = this.#parts.memory
       const bytes = await this.#call('store', path, { path: snapshot.path, zxid }, structureBytes)
       const { isPartitioned } = source
-      const taken = { history, serverId, isPartitioned, zxid, bytes }
+      const taken = { history: chain, serverId, isPartitioned, zxid, bytes }
       return { format: 1, ...taken, fromMs, untilMs, starts, ends: starts, checksums }
     } finally {
       snapshot.release()
@@ -186,8 +186,8 @@ export class BackupWriter {
   /** Closes the writer unless the server's data continues what the directory has. */
   async #readNewest(): Promise<NewestBackup | undefined> {
     if (this.#isClosed) throw closedError()
-    await this.#parts.volume.check(this.history)
-    const newest = await this.#call('newest', this.history)
+    await this.#parts.volume.check(this.chain)
+    const newest = await this.#call('newest', this.chain)
     if (await this.#parts.lineage.continues(newest)) return newest
     this.#diverge()
     return undefined
@@ -261,7 +261,7 @@ export class BackupWriter {
     const progress = { untilMs, ends, committed, logFiles }
     const manifest = { ...backup.manifest, ...progress, ...(repeated && { repeated }) }
     await this.#call('writeManifest', { path: backup.path, manifest })
-    this.#parts.lineage.extended(this.history, tails)
+    this.#parts.lineage.extended(this.chain, tails)
     this.#open = this.#open!.map((each) => (each === backup ? { ...backup, manifest } : each))
     return bytes
   }

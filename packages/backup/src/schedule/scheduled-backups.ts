@@ -35,7 +35,7 @@ export interface ScheduledBackups {
    */
   takeNow(): Promise<void>
   /**
-   * Has the active member read the backups of the current history from its directory, oldest first. The caller must check the answer.
+   * Has the active member read the backups of the current chain from its directory, oldest first. The caller must check the answer.
    * @throws Error whose message has the cause
    */
   list?(): Promise<readonly ListedBackup[]>

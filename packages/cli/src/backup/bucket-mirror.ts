@@ -13,11 +13,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { BackupPart } from '@quorate/backup/restore/restore-ports'
 import { reasonOf } from '@quorate/data-tools/reporting'
-import {
-  backupFolderPattern,
-  historyPattern,
-  manifestName,
-} from '@quorate/log/backup/stored-backups'
+import { backupFolderPattern, chainPattern, manifestName } from '@quorate/log/backup/stored-backups'
 import { isBucketUrl } from '@quorate/config/storage/bucket-url'
 import { Bucket } from '@quorate/server/features/backup/bucket/bucket'
 import { BucketError } from '@quorate/server/features/backup/bucket/bucket-error'
@@ -120,7 +116,7 @@ export class BucketMirror {
       const manifest = join(folder, manifestName)
       if (this.#copied.has(manifest)) return
       for await (const { name } of this.#bucket.list(this.withUrls(folder))) {
-        const isLayout = [historyPattern, backupFolderPattern].some((it) =>
+        const isLayout = [chainPattern, backupFolderPattern].some((it) =>
           it.test(name.slice(0, -1)),
         )
         if (isLayout && name.endsWith('/')) folders.push(join(folder, name.slice(0, -1)))

@@ -44,7 +44,7 @@ export function listBackups(
     if (whole.length === 0)
       warn(`${directory} holds no complete scheduled backup. Name the whole quorate.backup.dir.`)
     const groups = Map.groupBy(whole, ({ path }) => mirror.withUrls(dirname(path)))
-    const histories = Array.from(groups, ([path, backups]) => ({
+    const chains = Array.from(groups, ([path, backups]) => ({
       path,
       ranges: timeRangesOf(backups).map(([from, to]) => ({
         from: formatTime(from),
@@ -52,9 +52,9 @@ export function listBackups(
       })),
       backups: backups.map(rowOf),
     }))
-    if (isJson) printLines(output, [printableJson({ histories })])
+    if (isJson) printLines(output, [printableJson({ histories: chains })])
     else
-      for (const { path, backups } of histories) {
+      for (const { path, backups } of chains) {
         say(`${path} can restore ${describeRanges(groups.get(path)!)}.`)
         const rows = backups.map((it) => ['', it.name, it.from, it.to, it.zxid, sizeText(it.bytes)])
         printLines(

@@ -44,12 +44,16 @@ class Disasters {
     const { state } = server
     const time = await server.mark()
     const { path } = await server.backUp()
-    const history = dirname(path)
-    assert.equal(history, this.#history ?? history)
-    assert.ok(startsWith(state, this.#lastByHistory.get(history)?.state ?? []), 'two pasts')
-    this.#history = history
-    this.#lastByHistory.set(history, { path, state })
-    this.#marks.push({ time, history, state: server.clockOffsetMs === 0 ? state : undefined })
+    const chain = dirname(path)
+    assert.equal(chain, this.#history ?? chain)
+    assert.ok(startsWith(state, this.#lastByHistory.get(chain)?.state ?? []), 'two pasts')
+    this.#history = chain
+    this.#lastByHistory.set(chain, { path, state })
+    this.#marks.push({
+      time,
+      history: chain,
+      state: server.clockOffsetMs === 0 ? state : undefined,
+    })
   }
 
   async stepClock(choice: number): Promise<void> {
@@ -92,12 +96,12 @@ class Disasters {
   async runCopy(choice: number): Promise<void> {
     const server = this.#server
     const { dataDir, state } = server
-    const history = this.#history
+    const chain = this.#history
     await server.setMounted(true)
     await this.#replaceData(choice, () => void (server.dataDir = server.copyData()))
     await this.backUp()
     await this.#replaceData(choice, () => void Object.assign(server, { dataDir, state }))
-    this.#history = history
+    this.#history = chain
   }
 
   async stopAndCheck(choice: number): Promise<void> {
@@ -105,20 +109,18 @@ class Disasters {
     await server.stop({ archives: choice % 2 === 0 })
     this.#states.push(server.state)
     if (!server.isMounted) return
-    for (const [history, last] of this.#lastByHistory) {
-      const { state, notices } = await this.#restore(history)
-      assert.ok(state !== undefined && startsWith(state, last.state), `${history}: ${notices}`)
+    for (const [chain, last] of this.#lastByHistory) {
+      const { state, notices } = await this.#restore(chain)
+      assert.ok(state !== undefined && startsWith(state, last.state), `${chain}: ${notices}`)
       const saved = server.log.lines.filter(({ code }) => code === 'BACKUP_SAVED')
-      const isLast = saved
-        .findLast((it) => it.message.includes(history))!
-        .message.includes(last.path)
+      const isLast = saved.findLast((it) => it.message.includes(chain))!.message.includes(last.path)
       assert.ok(!isLast || existsSync(last.path), last.path)
     }
     const latest = await this.#restore(server.directory)
     if (server.histories.length > 1) assert.notDeepEqual(latest.state, [])
-    for (const { time, history, state } of this.#marks.slice(-3)) {
+    for (const { time, history: chain, state } of this.#marks.slice(-3)) {
       await this.#restore(server.directory, '--to-time', time)
-      const found = await this.#restore(history, '--to-time', time)
+      const found = await this.#restore(chain, '--to-time', time)
       if (found.notices === '') assert.deepEqual(found.state, state ?? found.state, time)
     }
   }

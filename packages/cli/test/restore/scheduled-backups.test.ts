@@ -49,12 +49,12 @@ function copy(): { directory: string; newest: string } {
 }
 
 /** A copy with one more backup, in another history. */
-function withHistory(changes: Partial<BackupManifest>): string {
+function withChain(changes: Partial<BackupManifest>): string {
   const { directory, newest } = copy()
-  const history = 'history-20270101T000000000Z-abcdef'
-  const path = join(directory, history, '20270101T000000000Z-server0')
+  const chain = 'history-20270101T000000000Z-abcdef'
+  const path = join(directory, chain, '20270101T000000000Z-server0')
   fs.cpSync(newest, path, { recursive: true })
-  const manifest = { ...backupsIn(newest)[0].manifest, history, ...changes }
+  const manifest = { ...backupsIn(newest)[0].manifest, history: chain, ...changes }
   fs.writeFileSync(join(path, 'backup.json'), JSON.stringify(manifest))
   return directory
 }
@@ -147,9 +147,9 @@ test('a backup that is incomplete or of a newer format is not used', async () =>
 
 test('the backups of another ensemble are never chosen by mistake', async () => {
   const ambiguous = /more than one ensemble.*history-2026.*history-2027.*BACKUP_AMBIGUOUS/
-  assert.match(await restore(withHistory({}), '--to-time', at('55.746')), ambiguous)
+  assert.match(await restore(withChain({}), '--to-time', at('55.746')), ambiguous)
   const later = { fromMs: Date.parse(at('58.000')), untilMs: Date.parse(at('59.000')) }
-  const replaced = withHistory(later)
+  const replaced = withChain(later)
   assert.match(await restore(replaced), ambiguous)
   assert.equal(await restore(replaced, '--to-time', at('55.746')), '1 in 1000')
 })
@@ -157,13 +157,13 @@ test('the backups of another ensemble are never chosen by mistake', async () => 
 test('a second restore continues above the epoch of the first', async () => {
   const zxids = { 0: makeZxid(1_001, 1) }
   const later = { fromMs: Date.parse(at('58.000')), untilMs: Date.parse(at('59.000')) }
-  const directory = withHistory({ ...later, starts: zxids, ends: zxids })
+  const directory = withChain({ ...later, starts: zxids, ends: zxids })
   assert.equal(await restore(directory, '--to-time', at('55.746')), '1 in 2001')
 })
 
 /** The original history, beside that of an ensemble that was restored from it and has reached epoch 1001. */
 function restoredOnce(zxids: BackupManifest['ends'] = { 0: makeZxid(1_001, 1) }) {
-  const directory = withHistory({ starts: zxids, ends: zxids, isPartitioned: 1 in zxids })
+  const directory = withChain({ starts: zxids, ends: zxids, isPartitioned: 1 in zxids })
   const { path, manifest } = backupsIn(directory)[1]
   const snapshot = join(path, snapshotName(manifest.zxid))
   return { directory, history: dirname(path), folder: path, snapshot }
@@ -183,10 +183,10 @@ function linkTo(target: string): string {
 }
 
 test('a second restore continues above the first, whatever part of a history it names', async () => {
-  const { history, folder, snapshot } = restoredOnce()
+  const { history: chain, folder, snapshot } = restoredOnce()
   const expected = { epoch: 2_001, said: '' }
   using _ = { [Symbol.dispose]: useDiskBucket() }
-  for (const path of [history, `${history}/`, folder, `${folder}/`, snapshot])
+  for (const path of [chain, `${chain}/`, folder, `${folder}/`, snapshot])
     for (const name of [path, relative('.', path), linkTo(path), disk + path])
       assert.deepEqual(await plan(name), expected, name)
   const loose = join(scratch, basename(snapshot))
@@ -194,37 +194,37 @@ test('a second restore continues above the first, whatever part of a history it 
   assert.deepEqual(await plan(loose), { epoch: 1_000, said: '' })
   for (const logs of [folder, join(folder, 'version-2'), disk + folder])
     assert.deepEqual(await plan(loose, '--logs', logs), expected, logs)
-  assert.match((await plan(history, '--epoch', '1000')).said, /epoch 1001 has been used/)
+  assert.match((await plan(chain, '--epoch', '1000')).said, /epoch 1001 has been used/)
 })
 
 test('a second restore finds the first from within the history', async (t) => {
-  const { history, folder } = restoredOnce()
+  const { history: chain, folder } = restoredOnce()
   const before = process.cwd()
   t.after(() => process.chdir(before))
-  process.chdir(history)
+  process.chdir(chain)
   for (const name of ['.', basename(folder)]) assert.equal((await plan(name)).epoch, 2_001)
 })
 
 test('a second restore finds the first beside a renamed or linked history', async () => {
-  const { directory, history } = restoredOnce()
+  const { directory, history: chain } = restoredOnce()
   const renamed = join(directory, 'before-the-outage')
-  fs.renameSync(history, renamed)
+  fs.renameSync(chain, renamed)
   assert.deepEqual(await plan(renamed), { epoch: 2_001, said: '' })
-  const away = join(fs.mkdtempSync(join(scratch, 'away-')), basename(history))
+  const away = join(fs.mkdtempSync(join(scratch, 'away-')), basename(chain))
   fs.renameSync(renamed, away)
-  fs.symlinkSync(away, history)
-  assert.deepEqual(await plan(history), { epoch: 2_001, said: '' })
+  fs.symlinkSync(away, chain)
+  assert.deepEqual(await plan(chain), { epoch: 2_001, said: '' })
 })
 
 test("a second restore continues above the first one's data groups", async () => {
-  const { history } = restoredOnce({ 0: makeZxid(1_001, 1), 1: makeZxid(1_700, 1) })
-  assert.equal((await plan(history)).epoch, 2_700)
+  const { history: chain } = restoredOnce({ 0: makeZxid(1_001, 1), 1: makeZxid(1_700, 1) })
+  assert.equal((await plan(chain)).epoch, 2_700)
 })
 
 test('a history that was copied alone is restored, with advice about the epoch', async () => {
-  const { history } = restoredOnce()
-  const alone = join(fs.mkdtempSync(join(scratch, 'alone-')), basename(history))
-  fs.cpSync(history, alone, { recursive: true })
+  const { history: chain } = restoredOnce()
+  const alone = join(fs.mkdtempSync(join(scratch, 'alone-')), basename(chain))
+  fs.cpSync(chain, alone, { recursive: true })
   const { epoch, said } = await plan(alone)
   assert.equal(epoch, 1_000)
   assert.match(said, /could not be checked. No other history is beside .*--epoch/)
@@ -234,7 +234,7 @@ test('a history that was copied alone is restored, with advice about the epoch',
 })
 
 test('a history is restored, with advice, if the others cannot be read', async (t) => {
-  const { directory, history } = restoredOnce()
+  const { directory, history: chain } = restoredOnce()
   const list = toolDisk.list.bind(toolDisk)
   const denial = t.mock.method(toolDisk, 'list', (path: string) => {
     if (path === directory) throw Object.assign(new Error('permission denied'), { code: 'EACCES' })
@@ -246,12 +246,12 @@ test('a history is restored, with advice, if the others cannot be read', async (
     return diskBucket.list(url, options)
   })
   for (const top of ['', disk]) {
-    const { epoch, said } = await plan(top + history)
+    const { epoch, said } = await plan(top + chain)
     assert.equal(epoch, 1_000)
     assert.ok(said.includes(`Cannot list ${top}${directory}:`) && said.includes('--epoch'), said)
   }
   for (const each of [denial, bucketDenial]) each.mock.restore()
   fs.writeFileSync(join(backupsIn(directory).at(-1)!.path, 'backup.json'), '{')
-  for (const source of [history, directory])
+  for (const source of [chain, directory])
     assert.match((await plan(source)).said, /could not be checked.*is damaged.*--epoch/)
 })

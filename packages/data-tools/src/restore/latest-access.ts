@@ -10,7 +10,7 @@ import {
   versionDirectory,
 } from '@quorate/log/disk/data-directories'
 import { loadAtOnce } from '@quorate/log/recovery/sliced-load'
-import { findBackups, historyPattern, type StoredBackup } from '@quorate/log/backup/stored-backups'
+import { findBackups, chainPattern, type StoredBackup } from '@quorate/log/backup/stored-backups'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { decode } from '@quorate/protocol/jute/codec'
 import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
@@ -35,14 +35,14 @@ export async function newestBackup(
   { toZxid, toTimeMs }: RestoreRequest,
 ): Promise<StoredBackup | undefined> {
   // The folder or snapshot of one scheduled backup has the later ones beside it.
-  const history = [resolve(backup, '..'), resolve(backup, '../..')].find((it) =>
-    historyPattern.test(basename(it)),
+  const chain = [resolve(backup, '..'), resolve(backup, '../..')].find((it) =>
+    chainPattern.test(basename(it)),
   )
-  if ((history ?? toZxid ?? toTimeMs) === undefined) return undefined
+  if ((chain ?? toZxid ?? toTimeMs) === undefined) return undefined
   try {
-    if (history !== undefined) await fetch(history, 'manifests')
+    if (chain !== undefined) await fetch(chain, 'manifests')
     const [newest] = (
-      ifReadable(() => findBackups(toolDisk, history ?? resolve(backup)).backups) ?? []
+      ifReadable(() => findBackups(toolDisk, chain ?? resolve(backup)).backups) ?? []
     ).toSorted((a, b) => b.manifest.ends[0]! - a.manifest.ends[0]!)
     if (newest) for (const part of ['snapshot', 'logs'] as const) await fetch(newest.path, part)
     return newest
@@ -99,9 +99,9 @@ class AccessTrace extends MembershipTrace {
   readonly place: string
   /** Undefined if the node has not been seen, and null if it has been deleted. */
   value: Uint8Array | null | undefined
-  /** When the node had this value. A later change may be in a part of the history that is lost. */
+  /** When the node had this value. A later change may be in a part of the chain that is lost. */
   valueZxid: Zxid = 0
-  /** How far the history has been read. */
+  /** How far the chain has been read. */
   zxid: Zxid = 0
 
   constructor(place: string) {

@@ -21,7 +21,7 @@ export type GroupZxids = Readonly<Record<number, Zxid>>
 
 export interface BackupManifest {
   readonly format: 1
-  /** The name of the history's folder. */
+  /** The name of the chain's folder. */
   readonly history: string
   /** The server that took the snapshot. */
   readonly serverId: number
@@ -55,16 +55,16 @@ export interface StoredBackup {
 }
 
 export interface FoundBackups {
-  /** By history, and within each the oldest state first, whatever the clocks said. */
+  /** By chain, and within each the oldest state first, whatever the clocks said. */
   readonly backups: readonly StoredBackup[]
   /** A sentence for each manifest that is damaged, unreadable or of a newer format. */
   readonly problems: readonly string[]
 }
 
 export const manifestName = 'backup.json'
-/** In a server's `version-2`: which history its data belongs to. */
+/** In a server's `version-2`: which chain its data belongs to. */
 export const backupRecordName = 'backups.json'
-export const historyPattern: RegExp = /^history-\d{8}T\d{9}Z-[\da-f]{6}$/
+export const chainPattern: RegExp = /^history-\d{8}T\d{9}Z-[\da-f]{6}$/
 export const backupFolderPattern: RegExp = /^\d{8}T\d{9}Z-server\d+$/
 const manifestBytesMax = 1_048_576
 
@@ -82,7 +82,7 @@ export function lacksLogFiles(
   return names.filter((name) => (parseLogName(name) ?? Infinity) <= zxid).length < count
 }
 
-/** @param directory the backup directory, one history in it, or one backup */
+/** @param directory the backup directory, one chain in it, or one backup */
 export function findBackups(disk: Disk, directory: string): FoundBackups {
   const backups: StoredBackup[] = []
   const problems: string[] = []
@@ -90,7 +90,7 @@ export function findBackups(disk: Disk, directory: string): FoundBackups {
     if (names.includes(manifestName))
       return void backups.push({ path, manifest: readManifest(disk, `${path}/${manifestName}`) })
     for (const name of names) {
-      if (!historyPattern.test(name) && !backupFolderPattern.test(name)) continue
+      if (!chainPattern.test(name) && !backupFolderPattern.test(name)) continue
       attempt(`${path}/${name}`, () => visit(`${path}/${name}`, disk.list(`${path}/${name}`)))
     }
   }
@@ -115,7 +115,7 @@ export function compareBackups(
   return order || a.fromMs - b.fromMs
 }
 
-/** Orders two moments of one history. The root group comes first, and its log records which other groups exist. */
+/** Orders two moments of one chain. The root group comes first, and its log records which other groups exist. */
 export function compareZxids(a: GroupZxids, b: GroupZxids): number {
   const groups = Object.keys({ ...a, ...b }).map(Number)
   return groups.map((group) => (a[group] ?? 0) - (b[group] ?? 0)).find((it) => it !== 0) ?? 0

@@ -24,7 +24,7 @@ import { installRestored } from './restored-files.ts'
 export interface BackupSite {
   readonly store: BackupStore
   readonly hasLinks: boolean
-  readonly ensembleByHistory: Map<string, number>
+  readonly ensembleByChain: Map<string, number>
   readonly checkers: readonly Checker[]
 }
 
@@ -69,7 +69,7 @@ export class BackedUpEnsemble implements Addition, StoreListener {
 
   constructor(runner: Runner, fleet: Fleet, site: BackupSite, plan: EnsemblePlan) {
     const { world } = runner
-    const { store, ensembleByHistory } = site
+    const { store, ensembleByChain } = site
     const random = world.random.fork('backups')
     this.endsAfterFaults = plan.isDestroyedEarly
     this.#runner = runner
@@ -81,7 +81,7 @@ export class BackedUpEnsemble implements Addition, StoreListener {
     this.boundMs = catchUpMsMax + (this.#isPartitioned ? imageLeaseMs : 0)
     const intervalMs = random.pick(intervalsMs)
     this.#settings = { directory: store.directory, intervalMs, retainCount: random.between(1, 3) }
-    this.#inspector = new BackupInspector({ world, store, ensembleByHistory })
+    this.#inspector = new BackupInspector({ world, store, ensembleByChain })
     const hosts = fleet.machines.map(({ host }) => host)
     const requestBackup = (): void => this.#requestBackup()
     this.#troubles = new BackupTroubles({
@@ -123,12 +123,12 @@ export class BackedUpEnsemble implements Addition, StoreListener {
 
   manifestWritten(backup: StoredBackup): void {
     const { scheduler } = this.#runner
-    const { store, ensembleByHistory } = this.#site
-    const { history } = backup.manifest
+    const { store, ensembleByChain } = this.#site
+    const { history: chain } = backup.manifest
     const { number } = this.#plan
-    if (!ensembleByHistory.has(history) && [...ensembleByHistory.values()].includes(number))
+    if (!ensembleByChain.has(chain) && [...ensembleByChain.values()].includes(number))
       this.#runner.world.reported('BACKUPS further histories')
-    ensembleByHistory.set(history, number)
+    ensembleByChain.set(chain, number)
     const calm = this.#calm
     const offersTime = backup.manifest.fromMs <= backup.manifest.untilMs
     const isGood = offersTime && !store.damagedPaths.has(backup.path)

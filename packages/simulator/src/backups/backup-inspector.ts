@@ -22,7 +22,7 @@ export interface Restoration {
 export interface InspectorParts {
   readonly world: World
   readonly store: BackupStore
-  readonly ensembleByHistory: ReadonlyMap<string, number>
+  readonly ensembleByChain: ReadonlyMap<string, number>
 }
 
 interface Trial extends TrialRequest {
@@ -44,12 +44,12 @@ export class BackupInspector {
     if (last === undefined || timeMs === undefined) return
     const { world, store } = this.#parts
     const ranges = store.backups
-      .filter(({ path }) => historyFolderOf(path) === historyFolderOf(last.path))
+      .filter(({ path }) => chainFolderOf(path) === chainFolderOf(last.path))
       .map(({ manifest }) => [manifest.fromMs, manifest.untilMs] as const)
     world.observe({ type: 'timeOffered', server, timeMs, ranges, withdrawnMs: store.withdrawnMs })
   }
 
-  /** Restores some time that some backup offers, and names the directory, the history or the backup. */
+  /** Restores some time that some backup offers, and names the directory, the chain or the backup. */
   async restoreAny(): Promise<Restoration | undefined> {
     const { store } = this.#parts
     const random = this.#random
@@ -58,24 +58,24 @@ export class BackupInspector {
     const meant = random.pick(random.chance(0.5) ? offering : offering.slice(-2))
     const { fromMs, untilMs } = meant.manifest
     const toTimeMs = random.pick([0, fromMs, untilMs, random.between(fromMs, untilMs)]) || undefined
-    const named = random.pick([store.directory, historyFolderOf(meant.path), meant.path])
+    const named = random.pick([store.directory, chainFolderOf(meant.path), meant.path])
     return await this.#restore({ named, toTimeMs, meant })
   }
 
-  /** Restores the latest state of the history that a backup belongs to. */
+  /** Restores the latest state of the chain that a backup belongs to. */
   restoreLatest(meant: StoredBackup, calmSinceMs?: number): Promise<Restoration | undefined> {
-    const named = historyFolderOf(meant.path)
+    const named = chainFolderOf(meant.path)
     return this.#restore({ named, toTimeMs: undefined, meant, calmSinceMs })
   }
 
   async #restore(trial: Trial): Promise<Restoration | undefined> {
-    const { world, store, ensembleByHistory } = this.#parts
+    const { world, store, ensembleByChain } = this.#parts
     const { named, toTimeMs, meant, calmSinceMs } = trial
     const all = store.backups
     const candidates = all.filter(({ path }) => `${path}/`.startsWith(`${named}/`))
     const damagedPaths = new Set(store.damagedPaths)
     const ensembleOf = ({ manifest }: StoredBackup): number =>
-      ensembleByHistory.get(manifest.history)!
+      ensembleByChain.get(manifest.history)!
     const command = `restore ${named}${toTimeMs === undefined ? '' : ` --to-time ${toTimeMs}`}`
     if (candidates.length === 0) return undefined
     const outcome = await tryRestore(store, trial).catch(asRefusal)
@@ -85,12 +85,12 @@ export class BackupInspector {
       world.reported(`BACKUPS refusals with ${code}`)
       const isDamaged = candidates.some(({ path }) => damagedPaths.has(path))
       const attempt = { ensemble: ensembleOf(meant), command, toTimeMs, isDamaged }
-      const histories = new Set(candidates.map(({ manifest }) => manifest.history))
-      const ensembles = Array.from(histories, (history) => ensembleByHistory.get(history)!)
+      const chains = new Set(candidates.map(({ manifest }) => manifest.history))
+      const ensembles = Array.from(chains, (chain) => ensembleByChain.get(chain)!)
       world.observe({ type: 'restoreRefused', ...attempt, code, message, ensembles })
-      // The refusal tells the operator to name one history.
+      // The refusal tells the operator to name one chain.
       if (code === 'BACKUP_AMBIGUOUS' && named === store.directory)
-        return await this.#restore({ ...trial, named: historyFolderOf(meant.path) })
+        return await this.#restore({ ...trial, named: chainFolderOf(meant.path) })
       return undefined
     }
     const { state, folder, epoch, warnings } = outcome
@@ -126,7 +126,7 @@ export class BackupInspector {
   }
 }
 
-function historyFolderOf(backupPath: string): string {
+function chainFolderOf(backupPath: string): string {
   return backupPath.slice(0, backupPath.lastIndexOf('/'))
 }
 

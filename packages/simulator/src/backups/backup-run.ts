@@ -1,7 +1,7 @@
 /**
  * A run with backups. Its first ensemble is that of the seed, with all its clients and checkers. That ensemble is then lost and restored,
  * and so is its successor. The restored ensembles are unpartitioned, and their only clients write marks, because the other checkers assume
- * a history that begins with an empty tree.
+ * a chain that begins with an empty tree.
  */
 import { restoreEpochMargin } from '@quorate/log/backup/backup-state'
 import { KeptBackups } from '../checkers/backups/kept-backups.ts'
@@ -38,7 +38,7 @@ export async function simulateWithBackups(
   const site: BackupSite = {
     store: new BackupStore(random.chance(0.5), random.fork('store')),
     hasLinks: random.chance(0.7),
-    ensembleByHistory: new Map(),
+    ensembleByChain: new Map(),
     checkers: [new RestoredStates(), new RestoredTokens(), new KeptBackups()],
   }
   // The checkers must know of every wrong clock, so the faults of the backups replace those of the nemesis.

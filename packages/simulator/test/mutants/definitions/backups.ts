@@ -31,7 +31,7 @@ export const backupMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'backup/src/restore/neighbouring-backups.ts',
-        original: 'if (histories.length === 0) return sourceZxid',
+        original: 'if (chains.length === 0) return sourceZxid',
         replacement: 'return sourceZxid',
       },
     ],
