@@ -28,7 +28,7 @@ export interface ServerOperations {
   /** Roles, elections, stalls and ended sessions. */
   readonly diagnosis: ServerDiagnosis
   /** This server's load over the last five minutes. */
-  readonly loadHistory: LoadSamples
+  readonly loadSamples: LoadSamples
   /** Reads the records of any member, and ends sessions on it. */
   readonly members: MemberReports
   /** The state that four-letter words and admin commands report. */
@@ -78,7 +78,7 @@ export function operationsOf(core: ServerCore, views: FeatureViews): ServerOpera
 
     memory: views.memory,
     diagnosis: views.diagnosis.records,
-    loadHistory: views.diagnosis.loadSamples,
+    loadSamples: views.diagnosis.loadSamples,
     members: views.diagnosis.members,
     maintenance: views.maintenance,
     ...views.autopilot,

@@ -48,12 +48,12 @@ export interface TlsOptions {
 
 /** Returns a transport that connects with TLS, for use in a custom `World`. */
 export function tlsTransport(options: TlsOptions): Transport {
-  const history: History = { admittedAtMs: -Infinity, contents: undefined }
-  return { dial: (address, listener) => new TlsLink(options, address, listener, history) }
+  const shared: TransportState = { admittedAtMs: -Infinity, contents: undefined }
+  return { dial: (address, listener) => new TlsLink(options, address, listener, shared) }
 }
 
 /** Shared by the connections of one transport. */
-interface History {
+interface TransportState {
   /** When a server was last known to accept this client, by the monotonic clock. */
   admittedAtMs: number
   /** The result of the latest read, unless that failed. */
@@ -80,7 +80,7 @@ const readMsMax = 100
 /** Reads the TLS files while the TCP connection opens. If their previous contents are unknown, it reads them first. */
 class TlsLink implements Link {
   readonly #listener: LinkListener
-  readonly #history: History
+  readonly #shared: TransportState
   readonly #closed = new AbortController()
   #tcp: Socket | undefined
   #link: Link | undefined
@@ -89,10 +89,10 @@ class TlsLink implements Link {
     options: TlsOptions,
     address: ServerAddress,
     listener: LinkListener,
-    history: History,
+    shared: TransportState,
   ) {
     this.#listener = listener
-    this.#history = history
+    this.#shared = shared
     void this.#open(options, address)
   }
 
@@ -108,8 +108,8 @@ class TlsLink implements Link {
 
   async #open(options: TlsOptions, address: ServerAddress): Promise<void> {
     try {
-      const opening = this.#history.contents && this.#openTcp(address)
-      const [contents] = await Promise.all([recentContents(options, this.#history), opening])
+      const opening = this.#shared.contents && this.#openTcp(address)
+      const [contents] = await Promise.all([recentContents(options, this.#shared), opening])
       if (!this.#closed.signal.aborted)
         this.#connect(dialOptions(options, contents, address), address)
     } catch (cause) {
@@ -145,13 +145,13 @@ class TlsLink implements Link {
     // Its `close` event follows.
     if (tcp?.destroyed) return
     const listener = this.#listener
-    const history = this.#history
+    const shared = this.#shared
     const { signal } = this.#closed
     let isUnanswered = false
     const explain = async (cause: unknown): Promise<void> => {
-      const mayProbe = performance.now() - history.admittedAtMs > probePauseMs
+      const mayProbe = performance.now() - shared.admittedAtMs > probePauseMs
       const refusal = await tlsRefusalOf({ address, options, cause, mayProbe, signal })
-      if (mayProbe && refusal === undefined) history.admittedAtMs = performance.now()
+      if (mayProbe && refusal === undefined) shared.admittedAtMs = performance.now()
       if (!signal.aborted) listener.closed(refusal ?? cause)
     }
     const socket = connectTls(tcp === undefined ? options : { ...options, socket: tcp })
@@ -162,7 +162,7 @@ class TlsLink implements Link {
       },
       received: (bytes) => {
         isUnanswered = false
-        history.admittedAtMs = performance.now()
+        shared.admittedAtMs = performance.now()
         listener.received(bytes)
       },
       closed: (cause) => (isUnanswered ? void explain(cause) : listener.closed(cause)),
@@ -223,15 +223,15 @@ export function sniName(name: string): string | undefined {
 }
 
 /** Reads the files. If that is slow, it returns their previous contents, and keeps the late result for the next dial. */
-function recentContents(options: TlsOptions, history: History): Promise<Contents> {
-  const { contents: previous } = history
+function recentContents(options: TlsOptions, shared: TransportState): Promise<Contents> {
+  const { contents: previous } = shared
   return new Promise((resolve, reject) => {
     const timer = previous && setTimeout(resolve, readMsMax, previous)
     void contentsOf(options)
       .then(
-        (contents) => resolve((history.contents = contents)),
+        (contents) => resolve((shared.contents = contents)),
         (error: unknown) => {
-          history.contents = undefined
+          shared.contents = undefined
           reject(error)
         },
       )

@@ -43,7 +43,7 @@ export class ProgressWatch {
   readonly #log = new Standstill()
   readonly #commits = new Standstill()
   /** The samples of the last `#limitMs`, and one before them. */
-  #history: { readonly atMs: number; readonly zxid: Zxid }[] = []
+  #samples: { readonly atMs: number; readonly zxid: Zxid }[] = []
   /** Each learner as it first caught up on its connection. The others are still synchronizing. */
   #joinedById = new Map<number, LearnerStatus>()
   #sampledAtMs: number | undefined
@@ -95,12 +95,12 @@ export class ProgressWatch {
 
   /** Records a sample. @returns what had been committed `#limitMs` ago */
   #dueZxid(zxid: Zxid | undefined): Zxid {
-    if (zxid === undefined) this.#history = []
-    else this.#history.push({ atMs: this.#runningMs, zxid })
+    if (zxid === undefined) this.#samples = []
+    else this.#samples.push({ atMs: this.#runningMs, zxid })
     const isOld = (at: number): boolean =>
-      this.#runningMs - (this.#history[at]?.atMs ?? Infinity) >= this.#limitMs
-    while (isOld(1)) this.#history.shift()
-    return isOld(0) ? this.#history[0]!.zxid : -1
+      this.#runningMs - (this.#samples[at]?.atMs ?? Infinity) >= this.#limitMs
+    while (isOld(1)) this.#samples.shift()
+    return isOld(0) ? this.#samples[0]!.zxid : -1
   }
 }
 

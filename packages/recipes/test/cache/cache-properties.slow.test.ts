@@ -36,7 +36,7 @@ type Step = typeof step extends Arbitrary<infer S> ? S : never
 type Content = Readonly<Record<string, string>>
 
 /** The contents of the tree after each transaction of the only writer. */
-class History {
+class Chronicle {
   readonly #states: { readonly zxid: Zxid; readonly content: Content }[] = []
 
   record(zxid: Zxid, now: Content): void {
@@ -50,7 +50,7 @@ class History {
 
 /** Applies each change that is possible, and records the result. */
 class Writer {
-  readonly history = new History()
+  readonly chronicle = new Chronicle()
   readonly #root: string
   readonly #content = new Map<string, string>()
   #valueCount = 0
@@ -79,7 +79,7 @@ class Writer {
       await writer.transaction().delete(node).create(node, value).commit()
       this.#content.set(node, value)
     } else return
-    this.history.record(writer.lastZxid, Object.fromEntries(this.#content))
+    this.chronicle.record(writer.lastZxid, Object.fromEntries(this.#content))
   }
 }
 
@@ -126,12 +126,12 @@ async function checkExactCopies(numRuns: number): Promise<void> {
         if (tree.isExact) looks.push({ zxid: tree.zxid, content: content(tree) })
       }
       const zxid = await tree.sync()
-      assert.deepEqual(content(tree), work.history.at(zxid))
+      assert.deepEqual(content(tree), work.chronicle.at(zxid))
       await tree.close()
       await Promise.all([replayed, watching])
       assert.deepEqual(Object.fromEntries(told), content(tree))
       // Writes are recorded only when they are answered, and copies are taken at any time, so compare them at the end.
-      for (const look of looks) assert.deepEqual(look.content, work.history.at(look.zxid))
+      for (const look of looks) assert.deepEqual(look.content, work.chronicle.at(look.zxid))
       exactCount += looks.length
     }),
     { numRuns },

@@ -101,9 +101,9 @@ export class HostedFigures {
 
   /** @param digests those recorded since the group's last report */
   reported(group: GroupId, figures: GroupFigures, digests: readonly Digest[] = []): void {
-    const history = this.#entryByGroup.get(group)?.digests ?? new DigestSamples()
-    for (const digest of digests) history.add(digest)
-    this.#entryByGroup.set(group, { figures, reportedAtMs: monotonicMs(), digests: history })
+    const samples = this.#entryByGroup.get(group)?.digests ?? new DigestSamples()
+    for (const digest of digests) samples.add(digest)
+    this.#entryByGroup.set(group, { figures, reportedAtMs: monotonicMs(), digests: samples })
     const last = this.#countersByGroup.get(group) ?? {}
     for (const [name, value] of Object.entries(figures.summable.counters)) {
       const before = last[name] ?? 0

@@ -10,10 +10,10 @@ function txn(digest: bigint): Uint8Array {
 
 describe('DigestSamples', () => {
   it('keeps the last 8 bytes of every 128th transaction', () => {
-    const history = new DigestSamples()
-    for (let zxid = 1; zxid <= 300; zxid++) history.record(zxid, txn(BigInt(-zxid)), 0, 40)
+    const samples = new DigestSamples()
+    for (let zxid = 1; zxid <= 300; zxid++) samples.record(zxid, txn(BigInt(-zxid)), 0, 40)
     assert.deepEqual(
-      [...history.entries()],
+      [...samples.entries()],
       [
         [128, -128n],
         [256, -256n],
@@ -31,9 +31,9 @@ describe('DigestSamples', () => {
   })
 
   it('forgets the oldest', () => {
-    const history = new DigestSamples()
-    for (let i = 1; i <= 1_030; i++) history.record(i * 128, txn(1n), 0, 40)
-    const zxids = [...history.entries()].map(([zxid]) => zxid)
+    const samples = new DigestSamples()
+    for (let i = 1; i <= 1_030; i++) samples.record(i * 128, txn(1n), 0, 40)
+    const zxids = [...samples.entries()].map(([zxid]) => zxid)
     assert.equal(zxids.length, 1_024)
     assert.equal(zxids[0], 7 * 128)
   })

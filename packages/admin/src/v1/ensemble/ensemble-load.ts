@@ -7,7 +7,7 @@ import type { MemberLoad, Series, SeriesSample } from '../contract/series.ts'
 import { askMember } from './ask-member.ts'
 import { isUnreachable, memberIdsOf, MemberPoll } from './member-poll.ts'
 
-interface History {
+interface MemberSamples {
   readonly samples: readonly SeriesSample[]
   /** The time of the last sample, on the member's clock. */
   readonly lastTime: number
@@ -21,13 +21,13 @@ const keptMs = 300_000
 const waitMsMax = 3_000
 
 export class EnsembleLoad {
-  readonly #poll = new MemberPoll(historyOf, waitMsMax)
+  readonly #poll = new MemberPoll(samplesOf, waitMsMax)
 
   async since(operations: ServerOperations, time = -1): Promise<Series> {
     await this.#poll.refresh(operations)
     const others = this.#poll.results()
     const completeUntil = Math.min(...others.map(({ askedAt }) => askedAt))
-    const own = operations.loadHistory.since().filter((it) => it.time <= completeUntil)
+    const own = operations.loadSamples.since().filter((it) => it.time <= completeUntil)
     const latest = own.at(-1)
     const memberOf = (id: number): MemberLoad => {
       if (id === operations.inspection.serverId) return { id, load: latest ?? null, problem: null }
@@ -44,11 +44,11 @@ export class EnsembleLoad {
   }
 }
 
-async function historyOf(
+async function samplesOf(
   { id }: Member,
   operations: ServerOperations,
-  last: History | undefined,
-): Promise<History> {
+  last: MemberSamples | undefined,
+): Promise<MemberSamples> {
   const askedAt = Date.now()
   const { lastTime = -1 } = last ?? {}
   const kept = last?.samples.filter(({ time }) => time > askedAt - keptMs && time < askedAt) ?? []

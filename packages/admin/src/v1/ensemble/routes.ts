@@ -55,7 +55,7 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
       ? load.since(context.requireOperations(), since)
       : {
           intervalMs: loadIntervalMs,
-          samples: context.operations()?.loadHistory.since(since) ?? [],
+          samples: context.operations()?.loadSamples.since(since) ?? [],
         },
   )
 

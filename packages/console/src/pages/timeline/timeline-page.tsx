@@ -31,12 +31,12 @@ export function TimelinePage() {
     `The roles and outages of all servers, and what happened on this one since ${formatDateTime(timeline.data.since)}.`
   return (
     <Page title="Timeline" description={description}>
-      <Loaded resource={timeline}>{(data) => <History timeline={data} />}</Loaded>
+      <Loaded resource={timeline}>{(data) => <TimelineEvents timeline={data} />}</Loaded>
     </Page>
   )
 }
 
-function History({ timeline }: { readonly timeline: Timeline }) {
+function TimelineEvents({ timeline }: { readonly timeline: Timeline }) {
   const [rangeMs, setRangeMs] = useState(600_000)
   const [zoom, setZoom] = useState<TimeWindow>()
   // The dialog outlives its event, which the undo's own writes can push out of the history.
