@@ -23,8 +23,8 @@ import { eventually } from '../../harness/wait.ts'
 import { chooseDiskKind, FaultDisk, sweepDisks } from './disk/fault-disk.ts'
 import { FaultMember } from './fault-member.ts'
 import { checkClients } from './judgement/client-checks.ts'
-import { HistoryGatherer } from './judgement/committed-history.ts'
-import { compareMembers, compareWithHistory, type FinalState } from './judgement/final-state.ts'
+import { ChronicleGatherer } from './judgement/committed-chronicle.ts'
+import { compareMembers, compareWithChronicle, type FinalState } from './judgement/final-state.ts'
 import { describeLogs } from './judgement/log-evidence.ts'
 import { readServerLogs } from './judgement/server-logs.ts'
 import { Load } from './load/load.ts'
@@ -123,7 +123,7 @@ class FaultRun {
   readonly #members: FaultMember[] = []
   readonly #disks: FaultDisk[] = []
   readonly #problems: string[] = []
-  readonly #gatherer: HistoryGatherer
+  readonly #gatherer: ChronicleGatherer
   #network: FaultNetwork | undefined
   #load: Load | undefined
   #isKept = false
@@ -132,7 +132,7 @@ class FaultRun {
     this.#options = options
     this.#random = new Prng(`seed ${options.seed}`)
     this.#directory = mkdtempSync(join(tmpdir(), `quorate-faults-${process.pid}-`))
-    this.#gatherer = new HistoryGatherer(this.#members)
+    this.#gatherer = new ChronicleGatherer(this.#members)
     this.#trace = createWriteStream(join(this.#directory, 'clients.log'))
   }
 
@@ -269,23 +269,24 @@ class FaultRun {
   }
 
   #judge(load: Load, state: FinalState): Judgement {
-    const { history, problems, records } = this.#gatherer.finish()
+    const { chronicle, problems, records } = this.#gatherer.finish()
     const logs = readServerLogs(this.#members)
     const { observed } = load
     // Without a valid history, the clients' observations cannot be checked.
-    const byHistory =
+    const byChronicle =
       problems.length > 0
         ? problems
         : [
-            ...checkClients({ history, observed, livenessBoundMs }),
-            ...compareWithHistory(state, history),
+            ...checkClients({ chronicle, observed, livenessBoundMs }),
+            ...compareWithChronicle(state, chronicle),
           ]
-    for (const problem of [...logs.problems, ...state.problems, ...byHistory]) this.#found(problem)
+    for (const problem of [...logs.problems, ...state.problems, ...byChronicle])
+      this.#found(problem)
     const evidence =
       this.#problems.length === 0
         ? []
-        : describeLogs({ history, records, problems: this.#problems })
-    return { transactionCount: history.committed.length, termCount: logs.termCount, evidence }
+        : describeLogs({ chronicle, records, problems: this.#problems })
+    return { transactionCount: chronicle.committed.length, termCount: logs.termCount, evidence }
   }
 
   /** Copies the data off the disks, which are about to be unmounted. */

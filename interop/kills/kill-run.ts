@@ -16,7 +16,7 @@ import { Prng } from '@quorate/simulator/prng'
 import { type Consensus, consensusLine } from '../../harness/consensus.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { eventually } from '../../harness/wait.ts'
-import { HistoryGatherer } from '../faults/judgement/committed-history.ts'
+import { ChronicleGatherer } from '../faults/judgement/committed-chronicle.ts'
 import { assertEqualTrees } from '../mixed/equal-trees.ts'
 import { mixedOptions } from '../mixed/mixed-options.ts'
 import { judge, type Judgement } from './judgement/judgement.ts'
@@ -92,7 +92,7 @@ class KillRun {
   readonly #random: Prng
   readonly #directory: string = mkdtempSync(join(tmpdir(), 'interop-kills-'))
   readonly #workers: WorkerProcess[] = []
-  readonly #gatherer: HistoryGatherer
+  readonly #gatherer: ChronicleGatherer
   readonly #startedAtMs: number = performance.now()
   #startedCount = 0
   #isKept = false
@@ -101,7 +101,7 @@ class KillRun {
     this.#options = options
     this.#ensemble = ensemble
     this.#random = new Prng(`kills ${options.seed}`)
-    this.#gatherer = new HistoryGatherer(ensemble.members)
+    this.#gatherer = new ChronicleGatherer(ensemble.members)
   }
 
   async run(): Promise<KillResult> {
@@ -305,9 +305,9 @@ class KillRun {
   }
 
   #judge(killer: Killer, early: readonly string[]): Judgement {
-    const { history, problems } = this.#gatherer.finish()
+    const { chronicle, problems } = this.#gatherer.finish()
     const judged = judge({
-      history,
+      chronicle,
       workers: this.#workers,
       storeFile: this.#storeFile,
       sessionTimeoutMs,

@@ -1,5 +1,5 @@
 /**
- * Runs the simulator's checkers on the clients' observations and the history in the servers' logs. The checkers get the whole history
+ * Runs the simulator's checkers on the clients' observations and the chronicle in the servers' logs. The checkers get the whole chronicle
  * first, so they check that an observed transaction was eventually committed, not that it was committed at the time.
  */
 import { type Checker, isRead } from '@quorate/simulator/checkers/checker'
@@ -20,10 +20,10 @@ import { EphemeralOwners } from '@quorate/simulator/checkers/sessions/ephemeral-
 import { WatchOrder } from '@quorate/simulator/checkers/watch-order'
 import { CommittedTree } from '@quorate/simulator/history/committed-tree'
 import type { Observation } from '@quorate/simulator/history/observation'
-import type { TxnHistory } from '@quorate/simulator/history/txn-history'
+import type { TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 import type { Observed } from '../load/load.ts'
 
-/** Tells the checkers that there is an ensemble, and a history. */
+/** Tells the checkers that there is an ensemble, and a chronicle. */
 export const beginning: Observation = {
   type: 'termStarted',
   server: 'the ensemble',
@@ -33,27 +33,27 @@ export const beginning: Observation = {
 }
 
 export function checkClients(options: {
-  readonly history: TxnHistory
+  readonly chronicle: TxnChronicle
   readonly observed: readonly Observed[]
   readonly livenessBoundMs: number
 }): readonly string[] {
-  const { history, observed, livenessBoundMs } = options
-  const committed = new CommittedTree(history)
+  const { chronicle, observed, livenessBoundMs } = options
+  const committed = new CommittedTree(chronicle)
   const checkers: readonly Checker[] = [
-    new AcknowledgedWrites(history),
+    new AcknowledgedWrites(chronicle),
     new ReplyOrder(),
     new ZxidOrder(),
     new RealTimeOrder(),
-    new AppliedOnce(history),
+    new AppliedOnce(chronicle),
     new WatchOrder(committed),
     new ReadState(committed),
-    new ReadOnlyService(history),
-    new EphemeralOwners(history),
+    new ReadOnlyService(chronicle),
+    new EphemeralOwners(chronicle),
     new MultiAtomicity(),
     new NodeRemovals(committed),
-    new QuotaLimits(history),
+    new QuotaLimits(chronicle),
     new RecoveredState(committed),
-    new Linearizability(history),
+    new Linearizability(chronicle),
     new Liveness(livenessBoundMs),
   ]
   const all = [{ atUs: 0, observation: beginning }, ...observed]

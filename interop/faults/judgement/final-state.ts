@@ -1,12 +1,12 @@
 /**
- * Checks the final state: all members serve the same tree and have equal digests, and replaying the logged history gives that tree.
+ * Checks the final state: all members serve the same tree and have equal digests, and replaying the logged chronicle gives that tree.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { CommittedTree } from '@quorate/simulator/history/committed-tree'
 import type { NodeView } from '@quorate/simulator/history/tree-view'
-import type { TxnHistory } from '@quorate/simulator/history/txn-history'
+import type { TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 import { eventually } from '../../../harness/wait.ts'
 import { dumpTree, type NodeDump, NodeUnreadable } from '../../interchange/tree-dump.ts'
 import type { FaultMember } from '../fault-member.ts'
@@ -56,8 +56,11 @@ export async function compareMembers(
 }
 
 /** Nodes that changed during or after the dump are skipped. */
-export function compareWithHistory(state: FinalState, history: TxnHistory): readonly string[] {
-  const model = new CommittedTree(history).now
+export function compareWithChronicle(
+  state: FinalState,
+  chronicle: TxnChronicle,
+): readonly string[] {
+  const model = new CommittedTree(chronicle).now
   const shown = new Map(state.nodes.map((node) => [node.path, node]))
   const problems: string[] = []
   for (const path of new Set([...shown.keys(), ...model.nodes.keys()])) {

@@ -1,4 +1,4 @@
-/** Tests the checkers of a fault run with incorrect histories. */
+/** Tests the checkers of a fault run with incorrect chronicles. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openAcl } from '@quorate/protocol/client/acl'
@@ -7,10 +7,10 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '@quorate/simulator/history/observation'
-import { TxnHistory } from '@quorate/simulator/history/txn-history'
+import { TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 import type { Observed } from '../load/load.ts'
 import { checkClients } from './client-checks.ts'
-import { compareWithHistory } from './final-state.ts'
+import { compareWithChronicle } from './final-state.ts'
 
 const session = 7n as SessionId
 const epochStart = 0x1_0000_0000
@@ -20,7 +20,7 @@ function header(counter: number, cxid: number): Txn['header'] {
 }
 
 /** A session, and the creation of a node; with `isLost` that is missing. */
-function historyOf(options: { readonly isLost: boolean }): TxnHistory {
+function chronicleOf(options: { readonly isLost: boolean }): TxnChronicle {
   const begin: Txn = {
     header: { ...header(1, 0), type: OpCode.createSession },
     body: { type: OpCode.createSession, timeOut: 4_000 },
@@ -38,12 +38,12 @@ function historyOf(options: { readonly isLost: boolean }): TxnHistory {
     },
     digest: undefined,
   }
-  const history = new TxnHistory()
-  let last = history.root
+  const chronicle = new TxnChronicle()
+  let last = chronicle.root
   for (const txn of options.isLost ? [begin] : [begin, create])
-    last = history.add(last, txn, undefined)
-  history.commit(last)
-  return history
+    last = chronicle.add(last, txn, undefined)
+  chronicle.commit(last)
+  return chronicle
 }
 
 function acknowledgedCreate(): readonly Observed[] {
@@ -65,21 +65,21 @@ function acknowledgedCreate(): readonly Observed[] {
   return observations.map((observation, i) => ({ atUs: 1_000 * i, observation }))
 }
 
-function problemsOf(history: TxnHistory): readonly string[] {
-  return checkClients({ history, observed: acknowledgedCreate(), livenessBoundMs: 1_000 })
+function problemsOf(chronicle: TxnChronicle): readonly string[] {
+  return checkClients({ chronicle, observed: acknowledgedCreate(), livenessBoundMs: 1_000 })
 }
 
 test('what stands in the history may have been acknowledged', () => {
-  assert.deepEqual(problemsOf(historyOf({ isLost: false })), [])
+  assert.deepEqual(problemsOf(chronicleOf({ isLost: false })), [])
 })
 
 test('an acknowledged write that no log has is told', () => {
-  assert.match(problemsOf(historyOf({ isLost: true })).join('\n'), /^acknowledged-writes: /)
+  assert.match(problemsOf(chronicleOf({ isLost: true })).join('\n'), /^acknowledged-writes: /)
 })
 
 test('a node of the history that servers do not show is told', () => {
   const state = { zxid: epochStart + 2, nodes: [], problems: [] }
-  assert.deepEqual(compareWithHistory(state, historyOf({ isLost: false })), [
+  assert.deepEqual(compareWithChronicle(state, chronicleOf({ isLost: false })), [
     'against the history, /registers is missing',
   ])
 })

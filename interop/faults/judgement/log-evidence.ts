@@ -1,6 +1,6 @@
 /** Summarises the transaction logs of a failed run in a few lines, for when only the end of its output is kept. */
 import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
-import { formatZxid, type TxnHistory } from '@quorate/simulator/history/txn-history'
+import { formatZxid, type TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 
 export interface LogRecords {
   /** The zxids in each server's log after it has stopped, in order. */
@@ -10,7 +10,7 @@ export interface LogRecords {
 }
 
 export interface Findings {
-  readonly history: TxnHistory
+  readonly chronicle: TxnChronicle
   readonly records: LogRecords
   readonly problems: readonly string[]
 }
@@ -21,11 +21,13 @@ const epochFactor = 0x1_0000_0000
 
 /** @returns one line per server, one for the uncommitted transactions, and one per transaction that the problems name */
 export function describeLogs(findings: Findings): readonly string[] {
-  const { history, records, problems } = findings
+  const { chronicle, records, problems } = findings
   const servers = [...records.finalLogByServer].map(
     ([server, zxids]) => `last zxid per epoch on ${server}: ${lastPerEpoch(zxids)}`,
   )
-  const uncommitted = [...records.serversByZxid.keys()].filter((zxid) => !history.isCommitted(zxid))
+  const uncommitted = [...records.serversByZxid.keys()].filter(
+    (zxid) => !chronicle.isCommitted(zxid),
+  )
   const named = [...new Set(zxidsIn(problems.join('\n')))]
     .filter((zxid) => records.serversByZxid.has(zxid))
     .slice(0, describedMax)
@@ -48,9 +50,9 @@ function zxidsIn(text: string): readonly Zxid[] {
   )
 }
 
-function describeTransaction(zxid: Zxid, { history, records }: Findings): string {
+function describeTransaction(zxid: Zxid, { chronicle, records }: Findings): string {
   const logged = [...records.serversByZxid.get(zxid)!]
   const kept = logged.filter((server) => records.finalLogByServer.get(server)?.includes(zxid))
-  const state = history.isCommitted(zxid) ? 'in the history' : 'not in the history'
+  const state = chronicle.isCommitted(zxid) ? 'in the history' : 'not in the history'
   return `${formatZxid(zxid)} is ${state}; logged by ${logged.join(', ')}; kept by ${kept.join(', ') || 'no server'}`
 }

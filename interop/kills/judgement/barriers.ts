@@ -6,7 +6,7 @@
  * 3. A worker passes the gate only if it was open at some time during the wait.
  */
 import { OpCode } from '@quorate/protocol/client/op-code'
-import type { TxnHistory } from '@quorate/simulator/history/txn-history'
+import type { TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 import { membersPerBarrier, paths, roundPath } from '../events.ts'
 import type { Findings, CheckInput } from './check-input.ts'
 
@@ -17,8 +17,8 @@ interface Stay {
   to: number
 }
 
-export function judgeBarriers({ history, workerEntries }: CheckInput): Findings {
-  const stays = staysBelow(history, '/barriers/')
+export function judgeBarriers({ chronicle, workerEntries }: CheckInput): Findings {
+  const stays = staysBelow(chronicle, '/barriers/')
   const problems: string[] = []
   let entered = 0
   let left = 0
@@ -75,9 +75,9 @@ function mostAtOnce(stays: readonly Stay[], upTo: number): number {
   return Math.max(0, ...counts)
 }
 
-function staysBelow(history: TxnHistory, root: string): ReadonlyMap<string, readonly Stay[]> {
+function staysBelow(chronicle: TxnChronicle, root: string): ReadonlyMap<string, readonly Stay[]> {
   const stays = new Map<string, Stay[]>()
-  for (const { txn, zxid } of history.committed) {
+  for (const { txn, zxid } of chronicle.committed) {
     for (const [path, isThere] of changesOf(txn.body)) {
       if (!path.startsWith(root)) continue
       const all = stays.get(path) ?? []
@@ -91,7 +91,7 @@ function staysBelow(history: TxnHistory, root: string): ReadonlyMap<string, read
 
 /** Paths that are there from now on, or are not. */
 function changesOf(
-  body: TxnHistory['committed'][number]['txn']['body'],
+  body: TxnChronicle['committed'][number]['txn']['body'],
 ): readonly (readonly [path: string, isThere: boolean])[] {
   switch (body.type) {
     case OpCode.create:

@@ -1,6 +1,6 @@
 /** The input and output of the checks in this folder: what a run recorded, and what a check found in it. */
 import type { CommittedTree } from '@quorate/simulator/history/committed-tree'
-import type { TxnHistory } from '@quorate/simulator/history/txn-history'
+import type { TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 import type { JournalEntry } from '../events.ts'
 import type { Pause } from '../worker-process.ts'
 
@@ -17,7 +17,7 @@ export interface WorkerRecord {
 }
 
 export interface Evidence {
-  readonly history: TxnHistory
+  readonly chronicle: TxnChronicle
   readonly workers: readonly WorkerRecord[]
   readonly storeFile: string
   readonly sessionTimeoutMs: number

@@ -68,7 +68,7 @@ function sumOf(sums: Map<string, Sum>, counter: string): Sum {
   return sum
 }
 
-/** The final values of the counters, according to the transaction history. */
+/** The final values of the counters, according to the transaction chronicle. */
 function talliesOf(committed: CommittedTree): readonly Tally[] {
   const { nodes } = committed.now
   const tally = (counter: string, path: string, valueOf: (bytes: Buffer) => number): Tally => {

@@ -67,7 +67,7 @@ function wasGone(
   { from, untilUs }: { readonly from: Zxid; readonly untilUs: number },
 ): boolean {
   const untilMs = untilUs / 1_000 + wallClockAheadMs
-  const last = committed.history.committed.findLast(({ txn }) => txn.header.time <= untilMs)
+  const last = committed.chronicle.committed.findLast(({ txn }) => txn.header.time <= untilMs)
   const span = { from, to: last?.zxid ?? 0 }
   return firstState(committed.now.statesOf(path), span, (node) => node === undefined) !== undefined
 }

@@ -1,4 +1,4 @@
-/** Tests the checkers of a kill run with incorrect journals and histories. */
+/** Tests the checkers of a kill run with incorrect journals and chronicles. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,7 +8,7 @@ import { openAcl } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import { TxnHistory } from '@quorate/simulator/history/txn-history'
+import { TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 import {
   paths,
   roundPath,
@@ -51,18 +51,18 @@ function bodyOf([op, path, data = '', more]: Step): TxnBody {
 }
 
 /** The first step is transaction 1. */
-function historyOf(steps: readonly Step[]): TxnHistory {
-  const history = new TxnHistory()
-  let last = history.root
+function chronicleOf(steps: readonly Step[]): TxnChronicle {
+  const chronicle = new TxnChronicle()
+  let last = chronicle.root
   for (const [i, step] of steps.entries()) {
     const body = bodyOf(step)
     const time = Number(step[0] === 'deleteContainer' ? (step[3] ?? i) : i)
     const header = { clientId: 7n as SessionId, cxid: i, zxid: zxid(i + 1), time: 1_000 + time }
     const txn: Txn = { header: { ...header, type: body.type }, body, digest: undefined }
-    last = history.add(last, txn, undefined)
+    last = chronicle.add(last, txn, undefined)
   }
-  history.commit(last)
-  return history
+  chronicle.commit(last)
+  return chronicle
 }
 
 function zxid(counter: number): number {
@@ -99,9 +99,9 @@ function problemsOf({ steps = [], workers = [], stored = [] }: Case): readonly s
     const storeFile = join(directory, 'store.jsonl')
     const lines = stored.map((one) => `${JSON.stringify({ lock: 'mutex', ...one })}\n`)
     writeFileSync(storeFile, lines.join(''))
-    const history = historyOf(steps)
+    const chronicle = chronicleOf(steps)
     const clocks = { sessionTimeoutMs, wallClockAheadMs: 1_000, containerCheckMs: 1_000 }
-    return judge({ history, workers, storeFile, ...clocks }).problems
+    return judge({ chronicle, workers, storeFile, ...clocks }).problems
   } finally {
     rmSync(directory, { recursive: true })
   }

@@ -1,5 +1,5 @@
 /**
- * Checks the workers' journals against the history in the servers' logs. It uses the simulator's checkers for the recipes that they
+ * Checks the workers' journals against the chronicle in the servers' logs. It uses the simulator's checkers for the recipes that they
  * cover, and those in this folder for the others.
  */
 import { type Checker, isRead } from '@quorate/simulator/checkers/checker'
@@ -54,7 +54,7 @@ export function judge(evidence: Evidence): Judgement {
     ...parts.flatMap(({ problems: found }) => found),
   ]
   const figures = new Map([
-    ['transactions', evidence.history.committed.length],
+    ['transactions', evidence.chronicle.committed.length],
     ...wordFigures(workerEntries),
     ...parts.flatMap(({ figures: counted }) => counted),
   ])
@@ -67,14 +67,14 @@ export function testimonyOf(evidence: Evidence): CheckInput {
       journal.entries.map((entry): WorkerEntry => ({ ...entry, by })),
     )
     .toSorted((a, b) => a.atUs - b.atUs)
-  return { ...evidence, committed: new CommittedTree(evidence.history), workerEntries }
+  return { ...evidence, committed: new CommittedTree(evidence.chronicle), workerEntries }
 }
 
 function checked(input: CheckInput): readonly string[] {
-  const { committed, history } = input
+  const { committed, chronicle } = input
   const checkers: readonly Checker[] = [
     new LockExclusion(committed),
-    new FencingTokens(history),
+    new FencingTokens(chronicle),
     new SharedData(committed),
     new PartitionShares(committed, { path: paths.partition, items: sharedItems }),
     new MemberViews(committed, { root: `${paths.group}/` }),

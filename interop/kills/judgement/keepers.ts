@@ -7,7 +7,7 @@
  *    plus some slack. A new leader restarts that time.
  */
 import { OpCode } from '@quorate/protocol/client/op-code'
-import type { TxnHistory } from '@quorate/simulator/history/txn-history'
+import type { TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 import { paths, ttlMs } from '../events.ts'
 import { ConnectedPeriods } from './connected-periods.ts'
 import type { Findings, CheckInput, WorkerRecord } from './check-input.ts'
@@ -23,10 +23,10 @@ interface Interregnum {
 }
 
 export function judgeKeepers(input: CheckInput): Findings {
-  const { history, workers, containerCheckMs, wallClockAheadMs } = input
+  const { chronicle, workers, containerCheckMs, wallClockAheadMs } = input
   const problems: string[] = []
-  const removals = removalsIn(history)
-  const interregna = interregnaOf(history)
+  const removals = removalsIn(chronicle)
+  const interregna = interregnaOf(chronicle)
   let outlivedCount = 0
   for (const worker of workers) {
     const attendance = new ConnectedPeriods(worker)
@@ -73,21 +73,21 @@ function usOf(wallMs: number, wallClockAheadMs: number): number {
 }
 
 /** The nodes that the servers deleted by themselves. */
-function removalsIn(history: TxnHistory): readonly { path: string; atMs: number }[] {
-  return history.committed.flatMap(({ txn: { header, body } }) =>
+function removalsIn(chronicle: TxnChronicle): readonly { path: string; atMs: number }[] {
+  return chronicle.committed.flatMap(({ txn: { header, body } }) =>
     body.type === OpCode.deleteContainer ? [{ path: body.path, atMs: header.time }] : [],
   )
 }
 
 /** Infinity if the node still exists. */
-function goneAtMs({ committed, history }: CheckInput, path: string): number {
+function goneAtMs({ committed, chronicle }: CheckInput, path: string): number {
   const last = committed.now.statesOf(path).at(-1)
   if (last === undefined) return -Infinity
   if (last.node !== undefined) return Infinity
-  return history.committed.find(({ zxid }) => zxid === last.zxid)!.txn.header.time
+  return chronicle.committed.find(({ zxid }) => zxid === last.zxid)!.txn.header.time
 }
 
-function interregnaOf({ committed }: TxnHistory): readonly Interregnum[] {
+function interregnaOf({ committed }: TxnChronicle): readonly Interregnum[] {
   return committed.flatMap(({ zxid, txn }, i) => {
     const before = committed[i - 1]
     const isFirst =

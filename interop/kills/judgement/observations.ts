@@ -12,7 +12,7 @@ export function observationsOf({
 }: CheckInput): readonly Observation[] {
   const { now } = committed
   const view = {
-    lastZxid: committed.history.lastCommitted.zxid,
+    lastZxid: committed.chronicle.lastCommitted.zxid,
     digest: '',
     nodes: now.nodes,
     timeoutMsBySession: new Map(),

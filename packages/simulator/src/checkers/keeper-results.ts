@@ -6,7 +6,7 @@ import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { describe, hasKeeperWrite, type Operation, writesIn } from '../client/operation.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { Observation, Replied } from '../history/observation.ts'
-import { CommittedCursor, formatZxid } from '../history/txn-history.ts'
+import { CommittedCursor, formatZxid } from '../history/txn-chronicle.ts'
 import { effectiveBodies } from '../history/txn-steps.ts'
 import { type Prediction, predictWrites } from '../history/write-prediction.ts'
 import { type Checker, committingTypes } from './checker.ts'
@@ -37,7 +37,7 @@ export class KeeperResults implements Checker {
 
   constructor(committed: CommittedTree) {
     this.#committed = committed
-    this.#cursor = new CommittedCursor(committed.history)
+    this.#cursor = new CommittedCursor(committed.chronicle)
   }
 
   observe(observation: Observation): string | undefined {

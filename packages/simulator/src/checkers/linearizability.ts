@@ -14,7 +14,7 @@ import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { isLinearizable as isLinearizableRead, type Operation } from '../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../history/observation.ts'
-import { CommittedCursor, type TxnHistory } from '../history/txn-history.ts'
+import { CommittedCursor, type TxnChronicle } from '../history/txn-chronicle.ts'
 import { registersRoot } from '../workload/registers.ts'
 import type { Checker } from './checker.ts'
 import { isLinearizable, type RegisterEffect, type RegisterOperation } from './register-search.ts'
@@ -31,7 +31,7 @@ interface Pending extends RegisterOperation {
 export class Linearizability implements Checker {
   readonly name = 'linearizability'
   readonly reads: Checker['reads'] = ['connected', 'termStarted', 'invoked', 'replied', 'ended']
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #operations = new Map<string, Pending[]>()
   /** By connection and xid. */
   readonly #pending = new Map<number, Pending>()
@@ -41,8 +41,8 @@ export class Linearizability implements Checker {
   #isEnsemble = false
   #moment = 0
 
-  constructor(history: TxnHistory) {
-    this.#history = history
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
   }
 
   observe(observation: Observation): string | undefined {
@@ -114,18 +114,18 @@ export class Linearizability implements Checker {
       return outcome.err !== ErrorCode.SessionExpired && outcome.err !== ErrorCode.SessionMoved
     }
     for (const [path, operations] of this.#operations) {
-      const history = operations.filter(isPart)
-      const verdict = isLinearizable(history)
+      const chronicle = operations.filter(isPart)
+      const verdict = isLinearizable(chronicle)
       if (verdict === 'undecided')
-        return `the search for a linearization of ${path} (${history.length} operations) exceeded its limit`
-      if (verdict === 'no') return `the history of ${path} has no linearization: ${tell(history)}`
+        return `the search for a linearization of ${path} (${chronicle.length} operations) exceeded its limit`
+      if (verdict === 'no') return `the history of ${path} has no linearization: ${tell(chronicle)}`
     }
     return undefined
   }
 
   #committedRequests(): ReadonlySet<string> {
     const requests = new Set<string>()
-    const cursor = new CommittedCursor(this.#history)
+    const cursor = new CommittedCursor(this.#chronicle)
     for (let next = cursor.next(); next !== undefined; next = cursor.next())
       requests.add(`${next.txn.header.clientId}/${next.txn.header.cxid}`)
     return requests
@@ -150,8 +150,8 @@ function effectOf(operation: Operation): RegisterEffect {
   return { type: 'read' }
 }
 
-function tell(history: readonly RegisterOperation[]): string {
-  return history
+function tell(chronicle: readonly RegisterOperation[]): string {
+  return chronicle
     .map(({ effect, outcome, invokedAt, returnedAt }) => {
       const data = 'data' in effect ? ` ${effect.data}` : ''
       const version = effect.type === 'write' ? ` if ${effect.version}` : ''

@@ -54,9 +54,9 @@ interface Taken<State, Operation> {
 
 export function findLinearization<State, Operation extends TimedOperation>(
   model: SequentialModel<State, Operation>,
-  history: readonly Operation[],
+  chronicle: readonly Operation[],
 ): Verdict {
-  return new Search(model, history).run()
+  return new Search(model, chronicle).run()
 }
 
 class Search<State, Operation extends TimedOperation> {
@@ -67,11 +67,11 @@ class Search<State, Operation extends TimedOperation> {
   #first: Entry<Operation> | undefined
   #answeredLeft: number
 
-  constructor(model: SequentialModel<State, Operation>, history: readonly Operation[]) {
+  constructor(model: SequentialModel<State, Operation>, chronicle: readonly Operation[]) {
     this.#model = model
-    this.#done = new Uint32Array((history.length + 31) >> 5)
-    this.#first = listOf(history)
-    this.#answeredLeft = history.filter(({ returnedAt }) => returnedAt !== Infinity).length
+    this.#done = new Uint32Array((chronicle.length + 31) >> 5)
+    this.#first = listOf(chronicle)
+    this.#answeredLeft = chronicle.filter(({ returnedAt }) => returnedAt !== Infinity).length
   }
 
   run(): Verdict {
@@ -167,10 +167,10 @@ function byTime(a: Moment<unknown>, b: Moment<unknown>): number {
 
 /** Builds a linked list of the requests and replies, ordered by time. */
 function listOf<Operation extends TimedOperation>(
-  history: readonly Operation[],
+  chronicle: readonly Operation[],
 ): Entry<Operation> | undefined {
   const moments: Moment<Operation>[] = []
-  for (const [index, operation] of history.entries()) {
+  for (const [index, operation] of chronicle.entries()) {
     const { invokedAt, returnedAt } = operation
     const links = { before: undefined, next: undefined }
     let reply: Entry<Operation> | undefined

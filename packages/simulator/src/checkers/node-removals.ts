@@ -3,7 +3,7 @@ import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import { containerOwner } from '../history/model-tree.ts'
 import type { Observation } from '../history/observation.ts'
-import { CommittedCursor, formatZxid } from '../history/txn-history.ts'
+import { CommittedCursor, formatZxid } from '../history/txn-chronicle.ts'
 import { type Checker, committingTypes } from './checker.ts'
 
 const ttlMask = 0xff_ffff_ffffn
@@ -22,7 +22,7 @@ export class NodeRemovals implements Checker {
 
   constructor(committed: CommittedTree) {
     this.#committed = committed
-    this.#cursor = new CommittedCursor(committed.history)
+    this.#cursor = new CommittedCursor(committed.chronicle)
   }
 
   observe(_observation: Observation): string | undefined {

@@ -3,7 +3,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation, Replied } from '../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../history/txn-chronicle.ts'
 import { effectiveBodies } from '../history/txn-steps.ts'
 import { byteLimit, countLimit, quotaRoot } from '../workload/quotas.ts'
 import { type Checker, committingTypes } from './checker.ts'
@@ -35,8 +35,8 @@ export class QuotaLimits implements Checker {
   #hasLimits = false
   #isEnforced = false
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {

@@ -7,7 +7,7 @@ import type { CommittedTree } from '../history/committed-tree.ts'
 import type { ModelNode } from '../history/model-tree.ts'
 import type { Observation, Replied } from '../history/observation.ts'
 import { isSessionOwner } from '../history/tree-view.ts'
-import { formatZxid } from '../history/txn-history.ts'
+import { formatZxid } from '../history/txn-chronicle.ts'
 import { stepsOf } from '../history/txn-steps.ts'
 import type { Checker } from './checker.ts'
 
@@ -47,7 +47,7 @@ export class ReadState implements Checker {
 
   #readOnlyProblem(reply: Replied): string | undefined {
     const path = readPath(reply)
-    let entry = this.#committed.history.entryOf(reply.zxid)
+    let entry = this.#committed.chronicle.entryOf(reply.zxid)
     for (; entry !== undefined && entry.position < 0; entry = entry.parent) {
       const steps = entry.txn === undefined ? [] : stepsOf(entry.txn)
       if (steps.some((step) => step.path === path)) return undefined

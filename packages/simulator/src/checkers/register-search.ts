@@ -31,8 +31,8 @@ interface Register {
   readonly version: number
 }
 
-export function isLinearizable(history: readonly RegisterOperation[]): Verdict {
-  return findLinearization(registerModel, history)
+export function isLinearizable(chronicle: readonly RegisterOperation[]): Verdict {
+  return findLinearization(registerModel, chronicle)
 }
 
 const registerModel: SequentialModel<Register | undefined, RegisterOperation> = {

@@ -1,7 +1,7 @@
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { voterChangeBounds } from '../autopilot/autopilot-settings.ts'
 import { CommittedTree } from '../history/committed-tree.ts'
-import { TxnHistory } from '../history/txn-history.ts'
+import { TxnChronicle } from '../history/txn-chronicle.ts'
 import { PastAccess } from './access/past-access.ts'
 import { MemberIds } from './autopilot/member-ids.ts'
 import { VoterChanges } from './autopilot/voter-changes.ts'
@@ -81,74 +81,74 @@ export function standardCheckers(options: {
   readonly tickTimeMs?: number
 }): Checker[] {
   const { consensus = 'zab' } = options
-  const history = new TxnHistory()
-  const committed = new CommittedTree(history)
+  const chronicle = new TxnChronicle()
+  const committed = new CommittedTree(chronicle)
   return [
     new ServerFailures(),
     new LeaderEpochs(),
     new LeaderMoves(),
-    new AcknowledgedWrites(history),
-    new TotalOrder(history, consensus),
-    ...durabilityCheckers(history, consensus),
-    new StoredTransactions(history),
+    new AcknowledgedWrites(chronicle),
+    new TotalOrder(chronicle, consensus),
+    ...durabilityCheckers(chronicle, consensus),
+    new StoredTransactions(chronicle),
     new FileRemovals(),
     new ApacheLearners(),
     ...(options.autopilot === true
-      ? [new MemberIds(history), new VoterChanges(voterChangeBounds)]
+      ? [new MemberIds(chronicle), new VoterChanges(voterChangeBounds)]
       : []),
     new ReplyOrder(),
-    new WriteOutcomes(history),
+    new WriteOutcomes(chronicle),
     new ClientPromises(),
     new ZxidOrder(),
     new RealTimeOrder(),
-    new AppliedOnce(history),
-    new WriteOrder(history),
+    new AppliedOnce(chronicle),
+    new WriteOrder(chronicle),
     new WatchOrder(committed),
     new ReadState(committed),
     new KeeperResults(committed),
     new SubtreeResults(committed),
-    new ReadOnlyService(history),
-    new EphemeralOwners(history),
-    new SessionLifetimes(history, options.tickTimeMs),
-    new LockWarnings(history),
-    new ReplyLeases(history),
+    new ReadOnlyService(chronicle),
+    new EphemeralOwners(chronicle),
+    new SessionLifetimes(chronicle, options.tickTimeMs),
+    new LockWarnings(chronicle),
+    new ReplyLeases(chronicle),
     new LocalSessions(),
     new SessionRefusals(),
-    new SessionMoves(history),
-    new HeldConnections(history),
-    new NeedlessWaits(history),
+    new SessionMoves(chronicle),
+    new HeldConnections(chronicle),
+    new NeedlessWaits(chronicle),
     new MultiAtomicity(),
     new NodeRemovals(committed),
-    new QuotaLimits(history),
-    new Memberships(history, consensus),
+    new QuotaLimits(chronicle),
+    new Memberships(chronicle, consensus),
     new RecoveredState(committed),
     ...recipeCheckers(committed),
     new ChangeStreams(committed),
     new PastAccess(committed),
     new HistoryRetention(),
-    new Linearizability(history),
-    new FailureTolerance(history),
+    new Linearizability(chronicle),
+    new FailureTolerance(chronicle),
     new Liveness(options.livenessBoundMs),
   ]
 }
 
 /** What must be on which disks depends on the engine's rules for elections and reconfiguration. */
 export function durabilityCheckers(
-  history: TxnHistory,
+  chronicle: TxnChronicle,
   consensus: ConsensusName,
 ): readonly Checker[] {
-  if (consensus === 'zab') return [new CommitQuorum(history), new EpochsOnDisk(history)]
+  if (consensus === 'zab') return [new CommitQuorum(chronicle), new EpochsOnDisk(chronicle)]
   return [
-    new SingleChangeQuorum(history, consensus),
-    new HardStates(history, consensus),
-    new DurableMessages(history, consensus),
-    new LeaderCompleteness(history),
+    new SingleChangeQuorum(chronicle, consensus),
+    new HardStates(chronicle, consensus),
+    new DurableMessages(chronicle, consensus),
+    new LeaderCompleteness(chronicle),
   ]
 }
 
 export function recipeCheckers(committed: CommittedTree): readonly Checker[] {
   return [
-    new FencingTokens(committed.history),
+    new FencingTokens(committed.chronicle),
     new LockExclusion(committed),
     new OneHolder(committed),
     new LockLeftovers(committed),
@@ -159,6 +159,6 @@ export function recipeCheckers(committed: CommittedTree): readonly Checker[] {
     new PartitionShares(committed, { path: partitionPath, items: partitionItems }),
     new ConfigVersions(committed, { path: configPath, first: settingText(firstSetting) }),
     new BarrierPassages(committed, { root: doubleBarrierRoot }),
-    new SingleFirings(committed.history, { path: firingPath }),
+    new SingleFirings(committed.chronicle, { path: firingPath }),
   ]
 }

@@ -3,7 +3,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { describe } from '../client/operation.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { Observation, Replied } from '../history/observation.ts'
-import { formatZxid } from '../history/txn-history.ts'
+import { formatZxid } from '../history/txn-chronicle.ts'
 import { effectiveBodies } from '../history/txn-steps.ts'
 import { subtreePaths } from '../workload/subtrees.ts'
 import type { Checker } from './checker.ts'
@@ -34,7 +34,7 @@ export class SubtreeResults implements Checker {
     const { client, operation, zxid } = observation
     if (operation === undefined || !('path' in operation)) return undefined
     // A read-only server may show a state that is never committed.
-    if (!subtreePaths.includes(operation.path) || !this.#committed.history.isCommitted(zxid))
+    if (!subtreePaths.includes(operation.path) || !this.#committed.chronicle.isCommitted(zxid))
       return undefined
     const problem = this.#problem(observation, operation.path)
     return problem && `${describe(operation)} of ${client} at ${formatZxid(zxid)} ${problem}`
@@ -57,7 +57,7 @@ export class SubtreeResults implements Checker {
         return listed === expected ? undefined : `lists [${listed}] instead of [${expected}]`
       }
       case 'deleteSubtree': {
-        const deleted = effectiveBodies(committed.history.entryOf(zxid)!.txn!).flatMap((body) =>
+        const deleted = effectiveBodies(committed.chronicle.entryOf(zxid)!.txn!).flatMap((body) =>
           body.type === OpCode.delete ? [body.path] : [],
         )
         const isRight =

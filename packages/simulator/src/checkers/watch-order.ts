@@ -18,7 +18,7 @@ import type { WatchLists } from '../client/operation.ts'
 import { textOf } from '../client/operation-codec.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { Disconnected, Notified, Observation, Replied } from '../history/observation.ts'
-import { CommittedCursor, formatZxid } from '../history/txn-history.ts'
+import { CommittedCursor, formatZxid } from '../history/txn-chronicle.ts'
 import { stepsOf, type Step } from '../history/txn-steps.ts'
 import { isTenant } from '../workload/guarded.ts'
 import { rulesIn } from './access/access-model.ts'
@@ -52,7 +52,7 @@ export class WatchOrder implements Checker {
 
   constructor(committed: CommittedTree) {
     this.#committed = committed
-    this.#cursor = new CommittedCursor(committed.history)
+    this.#cursor = new CommittedCursor(committed.chronicle)
   }
 
   observe(observation: Observation): string | undefined {

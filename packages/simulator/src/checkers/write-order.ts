@@ -1,7 +1,7 @@
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../history/txn-chronicle.ts'
 import { type Checker, committingTypes } from './checker.ts'
 
 /**
@@ -17,8 +17,8 @@ export class WriteOrder implements Checker {
   /** The closes that Apache ZooKeeper learners have forwarded, as `session/xid`. */
   readonly #unconditionalCloses = new Set<string>()
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {

@@ -4,7 +4,7 @@ import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Outcome } from '../client/operation.ts'
 import type { Observation } from '../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../history/txn-chronicle.ts'
 import { type Checker, committingTypes } from './checker.ts'
 
 /**
@@ -18,16 +18,16 @@ import { type Checker, committingTypes } from './checker.ts'
 export class WriteOutcomes implements Checker {
   readonly name = 'write-outcomes'
   readonly reads: Checker['reads'] = [...committingTypes, 'replied']
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #cursor: CommittedCursor
   /** The zxids of executed requests, by session and xid. */
   readonly #zxids = new Map<string, Zxid>()
   /** By session and xid, the client that was told that the write was never applied. */
   readonly #denials = new Map<string, string>()
 
-  constructor(history: TxnHistory) {
-    this.#history = history
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {
@@ -54,7 +54,7 @@ export class WriteOutcomes implements Checker {
         : `was never applied, but it is transaction ${formatZxid(known)}`
     }
     const { zxid, err } = outcome
-    const txn = this.#history.isCommitted(zxid) ? this.#history.entryOf(zxid)?.txn : undefined
+    const txn = this.#chronicle.isCommitted(zxid) ? this.#chronicle.entryOf(zxid)?.txn : undefined
     if (txn?.header.clientId !== session || txn.header.cxid !== xid)
       return `is transaction ${formatZxid(zxid)}, which is wrong`
     const expected = errorOf(txn)

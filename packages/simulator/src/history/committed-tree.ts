@@ -1,16 +1,16 @@
 /** The tree built from the committed transactions. Checkers share it, so each transaction is applied only once. */
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ModelTree, type ModelNode } from './model-tree.ts'
-import { CommittedCursor, type TxnHistory } from './txn-history.ts'
+import { CommittedCursor, type TxnChronicle } from './txn-chronicle.ts'
 
 export class CommittedTree {
-  readonly history: TxnHistory
+  readonly chronicle: TxnChronicle
   readonly #model = new ModelTree()
   readonly #cursor: CommittedCursor
 
-  constructor(history: TxnHistory) {
-    this.history = history
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.chronicle = chronicle
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   /** The tree as of the last committed transaction. */

@@ -3,11 +3,11 @@ import type { HardState } from '@quorate/consensus/engine/hard-state'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type Electorate, electorateOf, reconfigurationIn } from './electorate.ts'
 import type { HardStateOnDisk, Observation } from './observation.ts'
-import type { HistoryEntry, TxnHistory } from './txn-history.ts'
+import type { ChronicleEntry, TxnChronicle } from './txn-chronicle.ts'
 
 export interface ServerDisk {
   /** The last durable entry of the log. */
-  last: HistoryEntry
+  last: ChronicleEntry
   hardState: HardState | undefined
   /** The machine that this server has durably voted for. */
   candidate?: string
@@ -33,12 +33,12 @@ export class ServerDisks {
     'membershipChanged',
   ]
 
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #diskByServer = new Map<string, ServerDisk>()
-  readonly #electorateByEntry = new Map<HistoryEntry, Electorate>()
+  readonly #electorateByEntry = new Map<ChronicleEntry, Electorate>()
 
-  constructor(history: TxnHistory) {
-    this.#history = history
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
   }
 
   get all(): ReadonlyMap<string, Readonly<ServerDisk>> {
@@ -48,22 +48,22 @@ export class ServerDisks {
   of(server: string): ServerDisk {
     let disk = this.#diskByServer.get(server)
     if (disk === undefined) {
-      disk = { last: this.#history.root, hardState: undefined, isLost: false, isDiskless: false }
+      disk = { last: this.#chronicle.root, hardState: undefined, isLost: false, isDiskless: false }
       this.#diskByServer.set(server, disk)
     }
     return disk
   }
 
   /** Whether the entry itself is in the server's durable log; a higher zxid alone proves nothing. */
-  holds(server: string, entry: HistoryEntry): boolean {
-    return this.#history.isPrefix(entry, this.of(server).last)
+  holds(server: string, entry: ChronicleEntry): boolean {
+    return this.#chronicle.isPrefix(entry, this.of(server).last)
   }
 
   /** The latest configuration in the log that ends with this entry, committed or not. */
-  electorateAt(entry: HistoryEntry): Electorate | undefined {
-    const passed: HistoryEntry[] = []
+  electorateAt(entry: ChronicleEntry): Electorate | undefined {
+    const passed: ChronicleEntry[] = []
     let found: Electorate | undefined
-    for (let at: HistoryEntry | undefined = entry; at && !found; at = at.parent) {
+    for (let at: ChronicleEntry | undefined = entry; at && !found; at = at.parent) {
       found = this.#electorateByEntry.get(at) ?? (at.txn && reconfigurationIn(at.txn))
       passed.push(at)
     }
@@ -94,8 +94,8 @@ export class ServerDisks {
         return
       case 'membershipChanged':
         // Spare servers start with different observers, but all have the same voters.
-        if (!this.#electorateByEntry.has(this.#history.root))
-          this.#electorateByEntry.set(this.#history.root, electorateOf(observation.text))
+        if (!this.#electorateByEntry.has(this.#chronicle.root))
+          this.#electorateByEntry.set(this.#chronicle.root, electorateOf(observation.text))
         return
       default:
     }
@@ -103,6 +103,6 @@ export class ServerDisks {
 
   #endsAt(server: string, zxid: Zxid): void {
     const disk = this.of(server)
-    if (!disk.isDiskless) disk.last = this.#history.entryOf(zxid) ?? disk.last
+    if (!disk.isDiskless) disk.last = this.#chronicle.entryOf(zxid) ?? disk.last
   }
 }

@@ -82,7 +82,7 @@ export class PartitionOperator {
     ])
     const isVoter = quorums.isVoter(serverId)
     if (isVoter && quorums.voterIds.length <= 3) return
-    const isHost = [...ensemble.history.groupRecords.values()].some(({ hosts }) =>
+    const isHost = [...ensemble.chronicle.groupRecords.values()].some(({ hosts }) =>
       hosts.includes(serverId),
     )
     const role = isVoter || random.chance(0.2) ? 'observer' : 'participant'
@@ -100,14 +100,14 @@ export class PartitionOperator {
     if (busy === undefined) return
     // Keeper's writes create and remove the top nodes of the passing units.
     if (this.#ensemble.runner.world.hasKeeperApi === true) busy.push(...passingUnits)
-    busy.push(...tenantUnits.filter((unit) => this.#ensemble.history.tree.nodes.has(unit)))
+    busy.push(...tenantUnits.filter((unit) => this.#ensemble.chronicle.tree.nodes.has(unit)))
     const unit = random.pick(random.chance(0.85) ? busy : [...lastingUnits, ...passingUnits])
     random.pick(this.#ensemble.machines).requestMove(unit, this.#pickGroup())
   }
 
   #moveWorkload(): void {
-    const { history, machines } = this.#ensemble
-    const units = workloadUnits.filter((unit) => history.tree.nodes.has(unit))
+    const { chronicle, machines } = this.#ensemble
+    const units = workloadUnits.filter((unit) => chronicle.tree.nodes.has(unit))
     if (this.#burst === undefined || units.length === 0) return
     this.#random.pick(machines).requestMove(this.#random.pick(units), this.#pickGroup())
   }
@@ -117,7 +117,7 @@ export class PartitionOperator {
     const ensemble = this.#ensemble
     const random = this.#random
     const area = this.#burst && random.pick(this.#burst.areas)
-    const record = area === undefined ? undefined : ensemble.history.unitRecords.get(area)
+    const record = area === undefined ? undefined : ensemble.chronicle.unitRecords.get(area)
     const group = random.pick([record?.group ?? 0, record?.move?.to ?? record?.group ?? 0])
     const { serverId } = random.pick(ensemble.machines)
     const link = ensemble.traffic.leaderLinkOf(serverId, random.chance(0.2) ? 0 : group)

@@ -25,7 +25,7 @@ import {
 import { PeerTraffic } from './bed/peer-traffic.ts'
 import { ScriptedClient } from './bed/scripted-client.ts'
 import { PartitionCheckers } from './checkers/partition-checkers.ts'
-import type { CombinedHistory } from './model/combined-history.ts'
+import type { CombinedChronicle } from './model/combined-chronicle.ts'
 import { PartitionServer } from './servers/partition-server.ts'
 import { DataGroupServer, type ReplicaServer } from './servers/replica-server.ts'
 
@@ -47,7 +47,7 @@ export class PartitionedEnsemble {
   readonly runner: Runner
   readonly checkers: PartitionCheckers
   /** What the groups have committed so far. */
-  readonly history: CombinedHistory
+  readonly chronicle: CombinedChronicle
   readonly root: Ensemble
   readonly machines: readonly PartitionServer[]
   readonly traffic: PeerTraffic = new PeerTraffic((group) => this.#groups.get(group)?.tap)
@@ -72,7 +72,7 @@ export class PartitionedEnsemble {
       fixedSettings: fixedSettingsOf(options, world.random.fork('fixed settings')),
     }
     this.checkers = new PartitionCheckers(runner, { ...options, consensus })
-    this.history = this.checkers.history
+    this.chronicle = this.checkers.chronicle
     runner.hasPromises = true
     network.tap = this.traffic
     world.scheduler.note('operator', 'partitions with %', JSON.stringify(options.partitions))
@@ -83,7 +83,7 @@ export class PartitionedEnsemble {
 
   /** The IDs of all groups that the root group has recorded, starting with the root group itself. */
   get groupIds(): readonly GroupId[] {
-    return [0, ...this.history.groupRecords.keys()]
+    return [0, ...this.chronicle.groupRecords.keys()]
   }
 
   /** Creates a client whose process has not started yet. */
@@ -113,7 +113,7 @@ export class PartitionedEnsemble {
 
   /** Closes a session without involving its client, as an expiry does. The close begins before the root leader's next command. */
   endSession(session: SessionId): void {
-    const request = { session, generation: this.history.generationOf(session) }
+    const request = { session, generation: this.chronicle.generationOf(session) }
     const leader = this.leaderOf(0)
     leader?.host.gate('input', 'ends a session', () => {
       if (leader.node !== undefined) closeSession(leader.node, request, () => {})
@@ -122,7 +122,7 @@ export class PartitionedEnsemble {
 
   /** Describes a move or session close in progress, or a group not yet in sync on exactly its assigned servers. Otherwise undefined. */
   unfinishedWork(): string | undefined {
-    const work = this.history.unfinishedWork()
+    const work = this.chronicle.unfinishedWork()
     if (work !== undefined) return work
     for (const group of this.groupIds) {
       const leader = this.#groups.get(group)?.ensemble.leader
@@ -132,7 +132,7 @@ export class PartitionedEnsemble {
     }
     for (const { serverId, host, storedGroups } of this.#replicasOf(0) as PartitionServer[])
       for (const group of storedGroups)
-        if (this.history.groupRecords.get(group)?.hosts.includes(serverId) !== true)
+        if (this.chronicle.groupRecords.get(group)?.hosts.includes(serverId) !== true)
           return `${host.name} still stores group ${group}`
     return undefined
   }
@@ -144,7 +144,7 @@ export class PartitionedEnsemble {
 
   #replicasOf(group: GroupId): readonly EnsembleServer[] {
     if (group === 0) return this.root.members ?? []
-    return this.history.groupRecords.get(group)!.hosts.map((id) => this.#placeOf(id, group))
+    return this.chronicle.groupRecords.get(group)!.hosts.map((id) => this.#placeOf(id, group))
   }
 
   #placeOf(serverId: number, group: GroupId): DataGroupServer {
@@ -206,7 +206,7 @@ export class PartitionedEnsemble {
 
   /** A group that is being founded or is changing its replicas may need the server in its next membership. */
   #mayLoseDisk({ serverId }: EnsembleServer): boolean {
-    return [...this.history.groupRecords.values()].every(({ id, hosts, founders, change }) => {
+    return [...this.chronicle.groupRecords.values()].every(({ id, hosts, founders, change }) => {
       if (founders.length > 0 || change !== undefined) return false
       const place = this.#placeOf(serverId, id)
       return !hosts.includes(serverId) || this.#groups.get(id)!.ensemble.mayLoseDisk(place)

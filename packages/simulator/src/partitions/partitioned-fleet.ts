@@ -196,11 +196,11 @@ class PartitionedFleet implements Fleet {
 
   unmetTarget(): string | undefined {
     if (this.#phase !== 'finished') return 'a scripted client has not finished'
-    const { history, checkers } = this.#groups
+    const { chronicle, checkers } = this.#groups
     const live = [...checkers.singleLog.sessionByClient]
       .filter(([client]) => this.clients.every(({ host }) => host.name !== client))
       .map(([, session]) => session)
-    return history.leftoverSession(live) ?? this.#groups.unfinishedWork()
+    return chronicle.leftoverSession(live) ?? this.#groups.unfinishedWork()
   }
 
   reportBeforeRestart(): void {

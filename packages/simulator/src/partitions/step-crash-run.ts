@@ -84,7 +84,7 @@ class StepCrashRun {
         await client.ask({ type: 'closeSession' })
         client.process.kill(false)
       }
-      await bed.until(() => bed.history.leftoverSession())
+      await bed.until(() => bed.chronicle.leftoverSession())
       await bed.settle()
     })
   }
@@ -110,7 +110,7 @@ class StepCrashRun {
     if (this.#step === 'unseal') this.#once('compare', endOwner)
     if (this.#step === 'abort' || this.#step === 'discard') {
       const hostsOf = (group: number): readonly number[] =>
-        bed.history.groupRecords.get(group)!.hosts
+        bed.chronicle.groupRecords.get(group)!.hosts
       const majority = bed.servers.filter(
         ({ serverId }) => hostsOf(target).includes(serverId) && !hostsOf(source).includes(serverId),
       )

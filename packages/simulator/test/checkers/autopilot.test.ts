@@ -17,7 +17,7 @@ import {
   write,
   zxidOf,
 } from './consensus/log-histories.ts'
-import { createSessionBody, seconds, txnOf, verdict } from './wrong-history.ts'
+import { createSessionBody, seconds, txnOf, verdict } from './wrong-chronicle.ts'
 
 /** The voters have the IDs of their machines. An observer is an ID and the number of its machine. */
 function text(counter: number, voters: readonly number[], observer?: [number, number]): string {
@@ -50,7 +50,7 @@ const commits = (...txns: readonly Txn[]): Observation[] => [
   ...applies(1, ...txns),
 ]
 const ids = (...steps: Steps): string =>
-  judge('paxos', (history) => new MemberIds(history), [leads(1, 1, 0), ...steps])
+  judge('paxos', (chronicle) => new MemberIds(chronicle), [leads(1, 1, 0), ...steps])
 const granted = (number: number, uuid: string): Observation => ({
   type: 'idGranted',
   server: `server${number}`,

@@ -6,7 +6,7 @@ import { EventType } from '@quorate/protocol/client/watch-event'
 import { ClientPromises } from '../../src/checkers/client-promises.ts'
 import type { Operation, Outcome } from '../../src/client/operation.ts'
 import type { Observation } from '../../src/history/observation.ts'
-import { client, connected, invoked, replied, statOf } from './wrong-history.ts'
+import { client, connected, invoked, replied, statOf } from './wrong-chronicle.ts'
 
 const name = client.client
 const setX: Operation = { type: 'setData', path: '/x', data: 'v', version: -1 }
@@ -336,8 +336,8 @@ test('client-promises: a new session whose login never completed is given up wit
   const provisional = { ...connected(1, 1_500), isReadOnly: true } as Observation
   const first = [opened, dialled('server1'), provisional, stateTold('connected'), ...login]
   const idle = [stateTold('idle')]
-  const history = [first, lost, [], [], idle, [dialled('server2'), connected(2, 1_500)]]
-  assert.equal(judge(...history, [disconnected], idle), undefined)
+  const chronicle = [first, lost, [], [], idle, [dialled('server2'), connected(2, 1_500)]]
+  assert.equal(judge(...chronicle, [disconnected], idle), undefined)
 })
 
 test('client-promises: another server is tried after one that was lost', () => {

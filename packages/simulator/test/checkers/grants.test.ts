@@ -17,7 +17,7 @@ import {
   setX,
   txnOf,
   verdict,
-} from './wrong-history.ts'
+} from './wrong-chronicle.ts'
 
 function grant(path: string, server = 'server1'): Observation {
   const grants = [{ subject: 'everyone', path, allow: 'write' } as const]
@@ -26,9 +26,9 @@ function grant(path: string, server = 'server1'): Observation {
 }
 
 /** The tenant starts with a grant on `/x`. */
-function judge(...history: readonly Observation[]): string | undefined {
+function judge(...chronicle: readonly Observation[]): string | undefined {
   const start = [grant('/x'), { ...connected(), client: 'tenant1' } as Observation]
-  return verdict(new Grants(() => {}), [...start, ...history])
+  return verdict(new Grants(() => {}), [...start, ...chronicle])
 }
 
 const request = invoked(1, setX)

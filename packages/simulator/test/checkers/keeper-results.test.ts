@@ -7,17 +7,17 @@ import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { KeeperResults } from '../../src/checkers/keeper-results.ts'
 import type { Operation } from '../../src/client/operation.ts'
 import type { Observation } from '../../src/history/observation.ts'
-import { applied, createBody, invoked, judged, replied, txnOf } from './wrong-history.ts'
+import { applied, createBody, invoked, judged, replied, txnOf } from './wrong-chronicle.ts'
 
 /** The verdict on request 3, which finds the nodes `/a` and `/a/b`. */
 function verdictOn(operation: Operation, body: TxnBody, ...later: Observation[]): string {
   const nodes = ['/a', '/a/b'].map((path, at) => applied(txnOf(at + 1, createBody(path))))
-  const history = [...nodes, invoked(3, operation), applied(txnOf(3, body)), ...later]
-  return verdictOnHistory(...history)
+  const chronicle = [...nodes, invoked(3, operation), applied(txnOf(3, body)), ...later]
+  return verdictOnChronicle(...chronicle)
 }
 
-function verdictOnHistory(...history: Observation[]): string {
-  return judged((_, committed) => new KeeperResults(committed), history) ?? 'right'
+function verdictOnChronicle(...chronicle: Observation[]): string {
+  return judged((_, committed) => new KeeperResults(committed), chronicle) ?? 'right'
 }
 
 function deletes(...paths: string[]): TxnBody {
@@ -74,15 +74,15 @@ function refusedByFollower(operation: Operation): Observation[] {
 }
 
 test('a leader refuses a whole request exactly if it has an ephemeral node that the session cannot own', () => {
-  assert.equal(verdictOnHistory(disabled, ...failed(ephemeral, refusal)), 'right')
-  assert.match(verdictOnHistory(...failed(ephemeral, refusal)), /should be -101/)
-  assert.match(verdictOnHistory(disabled, ...failed(persistent, refusal)), /should be -101/)
+  assert.equal(verdictOnChronicle(disabled, ...failed(ephemeral, refusal)), 'right')
+  assert.match(verdictOnChronicle(...failed(ephemeral, refusal)), /should be -101/)
+  assert.match(verdictOnChronicle(disabled, ...failed(persistent, refusal)), /should be -101/)
   const evaluated = failed(ephemeral, { err: ErrorCode.NoNode })
-  assert.match(verdictOnHistory(disabled, ...evaluated), /should be -120/)
+  assert.match(verdictOnChronicle(disabled, ...evaluated), /should be -120/)
 })
 
 test('a follower refuses a request only if it has an ephemeral node that the session cannot own', () => {
-  assert.equal(verdictOnHistory(disabled, ...refusedByFollower(ephemeral)), 'right')
-  assert.match(verdictOnHistory(...refusedByFollower(ephemeral)), /wrong result/)
-  assert.match(verdictOnHistory(disabled, ...refusedByFollower(persistent)), /wrong result/)
+  assert.equal(verdictOnChronicle(disabled, ...refusedByFollower(ephemeral)), 'right')
+  assert.match(verdictOnChronicle(...refusedByFollower(ephemeral)), /wrong result/)
+  assert.match(verdictOnChronicle(disabled, ...refusedByFollower(persistent)), /wrong result/)
 })

@@ -8,9 +8,9 @@ import {
   type RegisterOperation,
 } from '../../src/checkers/register-search.ts'
 import type { Operation } from '../../src/client/operation.ts'
-import { invoked, judged, replied, statOf, type Subject, verdict } from './wrong-history.ts'
+import { invoked, judged, replied, statOf, type Subject, verdict } from './wrong-chronicle.ts'
 
-const linearizability: Subject = (history) => new Linearizability(history)
+const linearizability: Subject = (chronicle) => new Linearizability(chronicle)
 
 type Outcome = NonNullable<RegisterOperation['outcome']>
 
@@ -91,7 +91,7 @@ const get = (path: string): Operation => ({ type: 'getData', path, watch: false 
 
 test('the checker takes each register’s history apart from those of others', () => {
   const stat = statOf({ version: 0 })
-  const history = (found: string): Parameters<typeof verdict>[1] => [
+  const chronicle = (found: string): Parameters<typeof verdict>[1] => [
     invoked(1, on('/registers/r0', 'a')),
     invoked(2, on('/registers/r1', 'b')),
     replied(1, 1, on('/registers/r0', 'a'), { answer: { stat } }),
@@ -100,6 +100,6 @@ test('the checker takes each register’s history apart from those of others', (
     replied(3, 2, get('/registers/r0'), { answer: { stat, data: found } }),
     { type: 'ended' },
   ]
-  assert.equal(judged(linearizability, history('a')), undefined)
-  assert.match(judged(linearizability, history('b'))!, /\/registers\/r0 has no linearization/)
+  assert.equal(judged(linearizability, chronicle('a')), undefined)
+  assert.match(judged(linearizability, chronicle('b'))!, /\/registers\/r0 has no linearization/)
 })

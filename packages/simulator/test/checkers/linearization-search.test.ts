@@ -31,7 +31,7 @@ const write = (value: number, at: number): Step => ({
 })
 
 /** Every order of every choice of what happened, tried one by one. */
-function isLinearizableByForce(history: readonly Step[]): boolean {
+function isLinearizableByForce(chronicle: readonly Step[]): boolean {
   const from = (left: readonly Step[], state: number): boolean => {
     if (left.every(({ returnedAt }) => returnedAt === Infinity)) return true
     const firstReturn = Math.min(...left.map(({ returnedAt }) => returnedAt))
@@ -47,7 +47,7 @@ function isLinearizableByForce(history: readonly Step[]): boolean {
       )
     })
   }
-  return from(history, model.initial)
+  return from(chronicle, model.initial)
 }
 
 const moments = fc.shuffledSubarray(
@@ -55,7 +55,7 @@ const moments = fc.shuffledSubarray(
   { minLength: 14, maxLength: 14 },
 )
 
-const history = fc
+const chronicle = fc
   .tuple(
     moments,
     fc.array(
@@ -83,7 +83,7 @@ const history = fc
 test('the search agrees with trying every order', () => {
   const seen = { yes: 0, no: 0 }
   fc.assert(
-    fc.property(history, (steps) => {
+    fc.property(chronicle, (steps) => {
       const expected = isLinearizableByForce(steps) ? 'yes' : 'no'
       seen[expected]++
       assert.equal(findLinearization(model, steps), expected)

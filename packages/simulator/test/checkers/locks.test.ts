@@ -18,11 +18,11 @@ import {
   setBody,
   type Subject,
   txnOf,
-} from './wrong-history.ts'
+} from './wrong-chronicle.ts'
 
-const lockExclusion: Subject = (_history, committed) => new LockExclusion(committed)
-const fencingTokens: Subject = (history) => new FencingTokens(history)
-const lockLeftovers: Subject = (_history, committed) => new LockLeftovers(committed)
+const lockExclusion: Subject = (_chronicle, committed) => new LockExclusion(committed)
+const fencingTokens: Subject = (chronicle) => new FencingTokens(chronicle)
+const lockLeftovers: Subject = (_chronicle, committed) => new LockLeftovers(committed)
 
 /** Transactions 1, 2 and on: the parents, and what a test is about. */
 function txns(...bodies: readonly TxnBody[]): Observation[] {
@@ -61,36 +61,36 @@ test('lock-exclusion: one holds a lock at a time', () => {
 })
 
 test('lock-exclusion: whoever is told later does not make an earlier moment right', () => {
-  const history = txns(create('a'), create('b'), remove('a'))
+  const chronicle = txns(create('a'), create('b'), remove('a'))
   const late = [granted('mutex', 'b', 4), granted('mutex', 'a', 3)]
-  assert.match(judged(lockExclusion, [...history, ...late])!, /of b with .* and of a with/)
+  assert.match(judged(lockExclusion, [...chronicle, ...late])!, /of b with .* and of a with/)
   const past = [granted('mutex', 'b', 5), granted('mutex', 'a', 3)]
-  assert.equal(judged(lockExclusion, [...history, ...past]), undefined)
+  assert.equal(judged(lockExclusion, [...chronicle, ...past]), undefined)
 })
 
 test('lock-exclusion: readers hold a lock together, and not beside a writer', () => {
-  const history = txns(create('x-__READ__1'), create('x-__READ__2'), create('x-__WRIT__3'))
+  const chronicle = txns(create('x-__READ__1'), create('x-__READ__2'), create('x-__WRIT__3'))
   const readers = [granted('rw', 'x-__READ__1', 4), granted('rw', 'x-__READ__2', 4)]
-  assert.equal(judged(lockExclusion, [...history, ...readers]), undefined)
+  assert.equal(judged(lockExclusion, [...chronicle, ...readers]), undefined)
   const writer = granted('rw', 'x-__WRIT__3', 5)
-  assert.match(judged(lockExclusion, [...history, ...readers, writer])!, /more than 1/)
+  assert.match(judged(lockExclusion, [...chronicle, ...readers, writer])!, /more than 1/)
 })
 
 test('lock-exclusion: a writer that becomes a reader holds its lock once', () => {
-  const history = txns(create('x-__WRIT__1'), create('y-__READ__1'))
+  const chronicle = txns(create('x-__WRIT__1'), create('y-__READ__1'))
   const writer = granted('rw', 'x-__WRIT__1', 3)
   const reader = granted('rw', 'y-__READ__1', 4)
-  assert.match(judged(lockExclusion, [...history, writer, reader])!, /more than 1/)
+  assert.match(judged(lockExclusion, [...chronicle, writer, reader])!, /more than 1/)
   const heir = { ...reader, client: 'of x-__WRIT__1' } as Observation
-  assert.equal(judged(lockExclusion, [...history, writer, heir]), undefined)
+  assert.equal(judged(lockExclusion, [...chronicle, writer, heir]), undefined)
 })
 
 test('lock-exclusion: a semaphore has so many leases', () => {
-  const history = txns(create('a'), create('b'), create('c'))
+  const chronicle = txns(create('a'), create('b'), create('c'))
   const two = [granted('semaphore', 'a', 5), granted('semaphore', 'b', 5)]
-  assert.equal(judged(lockExclusion, [...history, ...two]), undefined)
+  assert.equal(judged(lockExclusion, [...chronicle, ...two]), undefined)
   const third = granted('semaphore', 'c', 5)
-  assert.match(judged(lockExclusion, [...history, ...two, third])!, /more than 2/)
+  assert.match(judged(lockExclusion, [...chronicle, ...two, third])!, /more than 2/)
 })
 
 test('fencing-tokens: tokens never become smaller, each lock by itself', () => {
@@ -103,14 +103,14 @@ test('fencing-tokens: tokens never become smaller, each lock by itself', () => {
 
 test('lock-leftovers: nothing stands in a line in the end that stood there when the faults ended', () => {
   const ended: Observation = { type: 'faultsEnded', clients: [] }
-  const history = [...txns(create('a')), ended, ...seconds(4)]
+  const chronicle = [...txns(create('a')), ended, ...seconds(4)]
   const line = pathOf('_c_1-lock-0000000003')
   assert.match(
-    judged(lockLeftovers, [...history, settled(line, 3)])!,
+    judged(lockLeftovers, [...chronicle, settled(line, 3)])!,
     /lock-0000000003, .* is left over/,
   )
-  assert.equal(judged(lockLeftovers, [...history, settled(line, 4)]), undefined)
-  assert.equal(judged(lockLeftovers, [...history, settled(tokenPath('mutex'), 3)]), undefined)
+  assert.equal(judged(lockLeftovers, [...chronicle, settled(line, 4)]), undefined)
+  assert.equal(judged(lockLeftovers, [...chronicle, settled(tokenPath('mutex'), 3)]), undefined)
   // Sessions do not expire when leaders follow one another.
   const restless = [...txns(create('a')), ended, ...seconds(3), newLeader, ...seconds(3)]
   assert.equal(judged(lockLeftovers, [...restless, settled(line, 3)]), undefined)

@@ -19,7 +19,7 @@ import {
   replied,
   type Subject,
   txnOf,
-} from './wrong-history.ts'
+} from './wrong-chronicle.ts'
 
 /** One transaction after another, each a second after the one before. */
 function txns(...bodies: readonly TxnBody[]): Observation[] {
@@ -29,7 +29,7 @@ function txns(...bodies: readonly TxnBody[]): Observation[] {
   })
 }
 
-const nodeRemovals: Subject = (_history, committed) => new NodeRemovals(committed)
+const nodeRemovals: Subject = (_chronicle, committed) => new NodeRemovals(committed)
 const data = new Uint8Array(0)
 const node = { data, acl: openAcl, parentCVersion: 1 }
 const container: TxnBody = { type: OpCode.createContainer, path: '/c', ...node }
@@ -58,7 +58,7 @@ test('node-removals: a node with a time to live goes when it is over', () => {
   )
 })
 
-const quotaLimits: Subject = (history) => new QuotaLimits(history)
+const quotaLimits: Subject = (chronicle) => new QuotaLimits(chronicle)
 const limits = createBody(`/zookeeper/quota${quotaRoot}/zookeeper_limits`)
 const nodes = (count: number): TxnBody[] =>
   Array.from({ length: count }, (_, at) => createBody(`${quotaRoot}/n${at}`))
@@ -80,18 +80,18 @@ test('quota-limits: what is shown is what is there', () => {
     path: `/zookeeper/quota${quotaRoot}/zookeeper_stats`,
     watch: false,
   } as const
-  const history = txns(limits, createBody(quotaRoot), ...nodes(2))
+  const chronicle = txns(limits, createBody(quotaRoot), ...nodes(2))
   const shows = (zxid: number, text: string): string | undefined =>
-    judged(quotaLimits, [...history, replied(1, zxid, read, { answer: { data: text } })])
+    judged(quotaLimits, [...chronicle, replied(1, zxid, read, { answer: { data: text } })])
   assert.equal(shows(4, 'count=3,bytes=0'), undefined)
   assert.match(shows(3, 'count=3,bytes=0')!, /expected count=2,bytes=0/)
   const readOnly = { ...connected(), isReadOnly: true } as Observation
   const uncommitted = replied(1, 5, read, { answer: { data: 'count=4,bytes=0' } })
-  assert.equal(judged(quotaLimits, [readOnly, ...history, uncommitted]), undefined)
+  assert.equal(judged(quotaLimits, [readOnly, ...chronicle, uncommitted]), undefined)
 })
 
-const memberships: Subject = (history) => new Memberships(history)
-const judge = (...history: Observation[]): string | undefined => judged(memberships, history)
+const memberships: Subject = (chronicle) => new Memberships(chronicle)
+const judge = (...chronicle: Observation[]): string | undefined => judged(memberships, chronicle)
 
 const has = (server: string, version: number, members: string): Observation => ({
   type: 'membershipChanged',
@@ -182,7 +182,7 @@ test('memberships: a server that has only logged its removal may be elected, but
 test('memberships: a leader that starts after its successor is judged by the memberships of its time', () => {
   const inherited = reconfigures(1, 2).slice(0, -1)
   const logged = ['server2', 'server3'].map((server) => on(server, inherited.at(-1)!))
-  const history = [...inherited, ...logged, leads('server2', 3, epoch + 1)]
-  assert.match(judge(...history, leads('server3', 4, epoch + 1))!, /not a voter/)
-  assert.equal(judge(...history, leads('server3', 2, epoch + 1)), undefined)
+  const chronicle = [...inherited, ...logged, leads('server2', 3, epoch + 1)]
+  assert.match(judge(...chronicle, leads('server3', 4, epoch + 1))!, /not a voter/)
+  assert.equal(judge(...chronicle, leads('server3', 2, epoch + 1)), undefined)
 })

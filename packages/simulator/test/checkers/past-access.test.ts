@@ -7,7 +7,7 @@ import { accessPath } from '@quorate/replica/access/access-rules'
 import { forgottenPath } from '@quorate/replica/access/forgotten-paths'
 import { PastAccess } from '../../src/checkers/access/past-access.ts'
 import type { PastRead } from '../../src/history/observation.ts'
-import { applied, createBody, invoked, judged, setBody, txnOf } from './wrong-history.ts'
+import { applied, createBody, invoked, judged, setBody, txnOf } from './wrong-chronicle.ts'
 
 const folder = '/past/d'
 const path = '/past/d/n'

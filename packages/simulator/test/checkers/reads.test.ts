@@ -21,13 +21,13 @@ import {
   type Subject,
   txnOf,
   verdict,
-} from './wrong-history.ts'
+} from './wrong-chronicle.ts'
 
-const readState: Subject = (_history, committed) => new ReadState(committed)
+const readState: Subject = (_chronicle, committed) => new ReadState(committed)
 const get: Operation = { type: 'getData', path: '/x', watch: false }
 const list: Operation = { type: 'getChildren', path: '/x', watch: false }
 
-const history = [
+const chronicle = [
   applied(txnOf(1, createBody('/x'))),
   applied(txnOf(2, setBody('/x', 1))),
   applied(txnOf(3, createBody('/x/y'))),
@@ -42,7 +42,7 @@ function reads(
   answer: Answer,
   err: number = ErrorCode.Ok,
 ): string | undefined {
-  return judged(readState, [...history, replied(1, zxid, operation, { answer, err })])
+  return judged(readState, [...chronicle, replied(1, zxid, operation, { answer, err })])
 }
 
 test('read-state: a read shows the node as it was at the zxid of the reply', () => {
@@ -57,7 +57,7 @@ test('read-state: a read shows the node as it was at the zxid of the reply', () 
 
 const shown = (text: string, bytes: readonly number[]): string | undefined =>
   judged(readState, [
-    ...history.slice(0, 1),
+    ...chronicle.slice(0, 1),
     applied(txnOf(2, setBody('/x', 1, Uint8Array.from(bytes)))),
     replied(1, 2, get, { answer: { data: text } }),
   ])

@@ -7,7 +7,7 @@ import { Liveness } from '../../src/checkers/consensus/liveness.ts'
 import { ServerFailures } from '../../src/checkers/consensus/server-failures.ts'
 import { SessionLifetimes } from '../../src/checkers/sessions/session-lifetimes.ts'
 import type { Invoked, Observation } from '../../src/history/observation.ts'
-import { TxnHistory } from '../../src/history/txn-history.ts'
+import { TxnChronicle } from '../../src/history/txn-chronicle.ts'
 import {
   applied,
   connected,
@@ -24,9 +24,9 @@ import {
   type Subject,
   txnOf,
   verdict,
-} from './wrong-history.ts'
+} from './wrong-chronicle.ts'
 
-const ephemeralOwners: Subject = (history) => new EphemeralOwners(history)
+const ephemeralOwners: Subject = (chronicle) => new EphemeralOwners(chronicle)
 
 function closing(...paths2Delete: string[]): TxnBody {
   return { type: OpCode.closeSession, paths2Delete }
@@ -67,13 +67,13 @@ test('ephemeral-owners: the end of a session removes its ephemerals, and no othe
 test('ephemeral-owners: nobody is shown an ephemeral of a session that is over', () => {
   const stat = statOf({ ephemeralOwner: session })
   const read = { type: 'getData', path: '/m', watch: false } as const
-  const history = [...withMember, applied(txnOf(3, closing('/m')))]
+  const chronicle = [...withMember, applied(txnOf(3, closing('/m')))]
   const before = replied(1, 2, read, { answer: { stat } })
   const after = replied(1, 3, read, { answer: { stat } })
-  assert.equal(judged(ephemeralOwners, [...history, before]), undefined)
+  assert.equal(judged(ephemeralOwners, [...chronicle, before]), undefined)
   const writtenAgain = applied(txnOf(3, createSessionBody))
   assert.equal(judged(ephemeralOwners, [...withMember, writtenAgain, before]), undefined)
-  assert.match(judged(ephemeralOwners, [...history, after])!, /is shown an ephemeral/)
+  assert.match(judged(ephemeralOwners, [...chronicle, after])!, /is shown an ephemeral/)
   assert.match(
     judged(ephemeralOwners, [recovered(3, { '/m': { owner: session } })])!,
     /which it does not know/,
@@ -83,7 +83,7 @@ test('ephemeral-owners: nobody is shown an ephemeral of a session that is over',
 test('session-lifetimes: a session is given up after its timeout only, counted from what arrived last', () => {
   const arrived: Observation = { type: 'arrived', isFromDialler: true, connection: 1 }
   const expiry = proposed(txnOf(1, closing(), 0))
-  const checker = new SessionLifetimes(new TxnHistory())
+  const checker = new SessionLifetimes(new TxnChronicle())
   checker.observe(connected(1, 400), 0)
   checker.observe(arrived, 100_000)
   checker.observe({ ...arrived, isFromDialler: false }, 450_000)
@@ -97,7 +97,7 @@ test('session-lifetimes: a session is given up after its timeout only, counted f
 })
 
 function verdictOnPingAfter(operation: Invoked['operation']): string | undefined {
-  const checker = new SessionLifetimes(new TxnHistory())
+  const checker = new SessionLifetimes(new TxnChronicle())
   checker.observe(connected(1, 400), 0)
   checker.observe(invoked(1, operation), 50_000)
   checker.observe({ type: 'arrived', isFromDialler: true, connection: 1 }, 300_000)
@@ -118,7 +118,7 @@ const leads = (server: string): Observation => ({
 })
 
 test('session-lifetimes: with a term all timeouts begin anew', () => {
-  const checker = new SessionLifetimes(new TxnHistory())
+  const checker = new SessionLifetimes(new TxnChronicle())
   const expiry = proposed(txnOf(1, closing(), 0))
   checker.observe(connected(1, 400), 0)
   checker.observe({ ...leads('server1') }, 1_000_000)
@@ -128,7 +128,7 @@ test('session-lifetimes: with a term all timeouts begin anew', () => {
 })
 
 test('session-lifetimes: what reached a learner only may be lost on its way to the leader', () => {
-  const checker = new SessionLifetimes(new TxnHistory())
+  const checker = new SessionLifetimes(new TxnChronicle())
   checker.observe(leads('server2'), 0)
   checker.observe(connected(1, 400), 0)
   checker.observe({ type: 'arrived', isFromDialler: true, connection: 1 }, 900_000)
@@ -139,7 +139,7 @@ test('session-lifetimes: what reached a learner only may be lost on its way to t
 test('session-lifetimes: without faults what reached a learner keeps a session alive', () => {
   const expiry = { ...proposed(txnOf(1, closing(), 0)), server: 'server2' }
   const expiryAfter = (learnsSinceUs: number, heardAtUs: number): string | undefined => {
-    const checker = new SessionLifetimes(new TxnHistory())
+    const checker = new SessionLifetimes(new TxnChronicle())
     checker.observe(leads('server2'), 0)
     checker.observe({ ...leads('server1'), role: 'following' } as Observation, learnsSinceUs)
     checker.observe(connected(1, 2_000), 0)
@@ -154,10 +154,10 @@ test('session-lifetimes: without faults what reached a learner keeps a session a
 })
 
 test('session-lifetimes: a session that is silent is gone in the end', () => {
-  const history = new TxnHistory()
-  const checker = new SessionLifetimes(history)
+  const chronicle = new TxnChronicle()
+  const checker = new SessionLifetimes(chronicle)
   const created = txnOf(1, { type: OpCode.createSession, timeOut: 400 }, 0)
-  history.commit(history.add(history.root, created, undefined))
+  chronicle.commit(chronicle.add(chronicle.root, created, undefined))
   checker.observe(leads('server1'), 0)
   const { view } = recovered(1)
   const settled: Observation = { type: 'settled', server: 'server1', isServing: true, view }
@@ -167,10 +167,10 @@ test('session-lifetimes: a session that is silent is gone in the end', () => {
 
 /** Judges a session that was silent for a minute before the observations. */
 function verdictAt(atUs: number, ...observations: Observation[]): string | undefined {
-  const history = new TxnHistory()
-  const checker = new SessionLifetimes(history)
+  const chronicle = new TxnChronicle()
+  const checker = new SessionLifetimes(chronicle)
   const created = txnOf(1, { type: OpCode.createSession, timeOut: 400 }, 0)
-  history.commit(history.add(history.root, created, undefined))
+  chronicle.commit(chronicle.add(chronicle.root, created, undefined))
   checker.observe(leads('server1'), 0)
   checker.observe(connected(1, 400), 0)
   for (const it of observations) checker.observe(it, 59_900_000)
@@ -205,10 +205,10 @@ test('session-lifetimes: the last restart of all does not hide a session that ne
     losesDisk: false,
   } as const
   for (const begin of [lead, recovery]) {
-    const history = new TxnHistory()
-    const checker = new SessionLifetimes(history)
+    const chronicle = new TxnChronicle()
+    const checker = new SessionLifetimes(chronicle)
     const created = txnOf(1, { type: OpCode.createSession, timeOut: 400 }, 0)
-    history.commit(history.add(history.root, created, undefined))
+    chronicle.commit(chronicle.add(chronicle.root, created, undefined))
     checker.observe(begin, 0)
     assert.equal(checker.observe(end, 60_000_000), undefined, 'faults may have kept it')
     checker.observe(begin, 61_000_000)

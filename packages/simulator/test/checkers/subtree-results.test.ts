@@ -5,7 +5,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { SubtreeResults } from '../../src/checkers/subtree-results.ts'
 import type { Answer, Operation } from '../../src/client/operation.ts'
 import type { Observation } from '../../src/history/observation.ts'
-import { applied, createBody, judged, replied, txnOf } from './wrong-history.ts'
+import { applied, createBody, judged, replied, txnOf } from './wrong-chronicle.ts'
 
 const top = '/pruned/a'
 const child = '/pruned/a/a'

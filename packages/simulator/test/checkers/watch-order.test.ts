@@ -19,9 +19,9 @@ import {
   setBody,
   type Subject,
   txnOf,
-} from './wrong-history.ts'
+} from './wrong-chronicle.ts'
 
-const watchOrder: Subject = (_history, committed) => new WatchOrder(committed)
+const watchOrder: Subject = (_chronicle, committed) => new WatchOrder(committed)
 
 const getX: Operation = { type: 'getData', path: '/x', watch: true }
 const created = [connected(), applied(txnOf(1, createBody('/x'))), replied(1, 1, getX)]
@@ -42,8 +42,8 @@ test('watch-order: an event comes before the reply that shows its change', () =>
 
 test('watch-order: a one-shot watch is told once', () => {
   const again = [applied(txnOf(3, setBody('/x', 2))), event(EventType.nodeDataChanged, '/x', 3)]
-  const history = [...created, changed, dataChanged, ...again, replied(2, 3, ping)]
-  assert.match(judged(watchOrder, history)!, /event 2 is nodeDataChanged .* expected none/)
+  const chronicle = [...created, changed, dataChanged, ...again, replied(2, 3, ping)]
+  assert.match(judged(watchOrder, chronicle)!, /event 2 is nodeDataChanged .* expected none/)
 })
 
 test('watch-order: a persistent watch is told of every change, in order and once', () => {
@@ -71,24 +71,24 @@ test('watch-order: nothing is told of a watch that was removed', () => {
 
 test('watch-order: a recursive watch sees below itself, and no changed children', () => {
   const add: Operation = { type: 'addWatch', path: '/x', isRecursive: true }
-  const history = [
+  const chronicle = [
     connected(),
     applied(txnOf(1, createBody('/x'))),
     replied(1, 1, add),
     applied(txnOf(2, createBody('/x/y'))),
     event(EventType.nodeCreated, '/x/y', 2),
   ]
-  assert.equal(judged(watchOrder, [...history, replied(2, 2, ping)]), undefined)
+  assert.equal(judged(watchOrder, [...chronicle, replied(2, 2, ping)]), undefined)
   const children = event(EventType.nodeChildrenChanged, '/x', 2)
-  assert.match(judged(watchOrder, [...history, children, replied(2, 2, ping)])!, /event 2/)
+  assert.match(judged(watchOrder, [...chronicle, children, replied(2, 2, ping)])!, /event 2/)
 })
 
 test('watch-order: a deletion is told once to a connection that watches data and children', () => {
   const list: Operation = { type: 'getChildren', path: '/x', watch: true }
   const removed = applied(txnOf(2, { type: OpCode.delete, path: '/x' }))
   const deleted = event(EventType.nodeDeleted, '/x', 2)
-  const history = [...created, replied(2, 1, list), removed, deleted]
-  assert.equal(judged(watchOrder, [...history, replied(3, 2, ping)]), undefined)
+  const chronicle = [...created, replied(2, 1, list), removed, deleted]
+  assert.equal(judged(watchOrder, [...chronicle, replied(3, 2, ping)]), undefined)
 })
 
 test('watch-order: a watch on a node that is not there is told of its creation', () => {
@@ -162,7 +162,7 @@ function grant(zxid: number, path: string): Observation {
 }
 
 test('watch-order: a tenant gets exactly the events that its grants permit, in order', () => {
-  const history = [
+  const chronicle = [
     { ...connected(), client: 'tenant1' } as Observation,
     applied(txnOf(1, createBody('/x'))),
     replied(1, 1, { type: 'addWatch', path: '/x', isRecursive: false }),
@@ -173,7 +173,7 @@ test('watch-order: a tenant gets exactly the events that its grants permit, in o
   ]
   const judge = (...zxids: readonly number[]): string | undefined => {
     const events = zxids.map((zxid) => event(EventType.nodeDataChanged, '/x', zxid))
-    return judged(watchOrder, [...history, ...events, replied(2, 7, ping)])
+    return judged(watchOrder, [...chronicle, ...events, replied(2, 7, ping)])
   }
   assert.equal(judge(3, -1, 7), undefined)
   assert.match(judge(3, 7)!, /expected nodeDataChanged \/x at -1/)

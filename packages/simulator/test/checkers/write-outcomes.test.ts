@@ -6,13 +6,13 @@ import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { WriteOutcomes } from '../../src/checkers/write-outcomes.ts'
 import type { Operation, Outcome } from '../../src/client/operation.ts'
 import type { Observation } from '../../src/history/observation.ts'
-import { applied, judged, recovered, replied, txnOf } from './wrong-history.ts'
+import { applied, judged, recovered, replied, txnOf } from './wrong-chronicle.ts'
 
 const setX: Operation = { type: 'setData', path: '/x', data: 'v', version: -1 }
 const question = { type: 'outcomes', questions: [] } as const
 
 function judge(...observations: readonly Observation[]): string | undefined {
-  return judged((history) => new WriteOutcomes(history), observations)
+  return judged((chronicle) => new WriteOutcomes(chronicle), observations)
 }
 
 function told(outcome: Outcome): Observation {

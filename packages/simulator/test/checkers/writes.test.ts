@@ -30,24 +30,24 @@ import {
   type Subject,
   txnOf,
   verdict,
-} from './wrong-history.ts'
+} from './wrong-chronicle.ts'
 
 /** What {@link setX} asks for. */
 const setX1 = setBody('/x', 1, Uint8Array.of(0x61))
-const acknowledgedWrites: Subject = (history) => new AcknowledgedWrites(history)
-const appliedOnce: Subject = (history) => new AppliedOnce(history)
-const writeOrder: Subject = (history) => new WriteOrder(history)
+const acknowledgedWrites: Subject = (chronicle) => new AcknowledgedWrites(chronicle)
+const appliedOnce: Subject = (chronicle) => new AppliedOnce(chronicle)
+const writeOrder: Subject = (chronicle) => new WriteOrder(chronicle)
 
 test('acknowledged-writes: a server may not come back without what a reply has shown', () => {
-  const history = [applied(txnOf(1, setX1)), replied(1, 1, setX)]
-  assert.equal(judged(acknowledgedWrites, [...history, recovered(1)]), undefined)
-  assert.match(judged(acknowledgedWrites, [...history, recovered(0)])!, /recovered with 0/)
+  const chronicle = [applied(txnOf(1, setX1)), replied(1, 1, setX)]
+  assert.equal(judged(acknowledgedWrites, [...chronicle, recovered(1)]), undefined)
+  assert.match(judged(acknowledgedWrites, [...chronicle, recovered(0)])!, /recovered with 0/)
 })
 
 test('acknowledged-writes: what a read has shown counts as well', () => {
   const read = replied(1, 1, { type: 'getData', path: '/x', watch: false })
-  const history = [applied(txnOf(1, setBody('/x', 1))), read, recovered(0)]
-  assert.match(judged(acknowledgedWrites, history)!, /was shown 1/)
+  const chronicle = [applied(txnOf(1, setBody('/x', 1))), read, recovered(0)]
+  assert.match(judged(acknowledgedWrites, chronicle)!, /was shown 1/)
 })
 
 test('acknowledged-writes: nothing is shown before it is committed', () => {
@@ -96,8 +96,8 @@ test('acknowledged-writes: a write has done what it was asked for and what its r
 })
 
 test('applied-once: one request has one transaction', () => {
-  const history = [applied(txnOf(1, setBody('/x', 1), 5)), applied(txnOf(2, setBody('/x', 2), 5))]
-  assert.match(judged(appliedOnce, history)!, /request 5 .* twice, as transactions 1 and 2/)
+  const chronicle = [applied(txnOf(1, setBody('/x', 1), 5)), applied(txnOf(2, setBody('/x', 2), 5))]
+  assert.match(judged(appliedOnce, chronicle)!, /request 5 .* twice, as transactions 1 and 2/)
 })
 
 const names = (...numbers: number[]): Observation[] =>
@@ -141,12 +141,12 @@ test('reply-order: replies come in the order of the requests, one for each', () 
 })
 
 test('zxid-order: a session never goes back, not even on another connection', () => {
-  const history = [replied(1, 5, ping), replied(2, 5, ping)]
-  assert.equal(verdict(new ZxidOrder(), history), undefined)
+  const chronicle = [replied(1, 5, ping), replied(2, 5, ping)]
+  assert.equal(verdict(new ZxidOrder(), chronicle), undefined)
   const back = replied(3, 4, ping, { connection: 2 })
-  assert.match(verdict(new ZxidOrder(), [...history, back])!, /saw 4 after 5/)
+  assert.match(verdict(new ZxidOrder(), [...chronicle, back])!, /saw 4 after 5/)
   const other = { ...back, session: 7n as SessionId }
-  assert.equal(verdict(new ZxidOrder(), [...history, other]), undefined)
+  assert.equal(verdict(new ZxidOrder(), [...chronicle, other]), undefined)
 })
 
 test('zxid-order: a move lasts until the next request of the same session', () => {

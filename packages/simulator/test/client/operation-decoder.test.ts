@@ -9,7 +9,7 @@ import { encode } from '@quorate/protocol/jute/codec'
 import type { Operation } from '../../src/client/operation.ts'
 import { encodeOperation } from '../../src/client/operation-codec.ts'
 import { decodeReply, decodeRequest } from '../../src/client/operation-decoder.ts'
-import { statOf } from '../checkers/wrong-history.ts'
+import { statOf } from '../checkers/wrong-chronicle.ts'
 
 const create = { type: 'create', path: '/x', data: 'text', mode: CreateMode.ephemeral } as const
 const setData = { type: 'setData', path: '/x', data: 'text', version: 3 } as const

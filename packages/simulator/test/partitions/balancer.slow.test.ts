@@ -22,7 +22,7 @@ function countsPerServer(bed: PartitionBed, serverIds: readonly (number | undefi
 }
 
 function hostedCounts(bed: PartitionBed): number[] {
-  const hosts = [...bed.history.groupRecords.values()].flatMap((record) => record.hosts)
+  const hosts = [...bed.chronicle.groupRecords.values()].flatMap((record) => record.hosts)
   return countsPerServer(bed, hosts)
 }
 
@@ -42,9 +42,9 @@ async function write(
 }
 
 /** The load of the busiest group, as a multiple of the mean. */
-function skewOf({ history }: PartitionBed, rates: readonly number[]): number {
-  const loads = [...history.groupRecords.keys()].map((group) =>
-    rates.reduce((sum, rate, i) => sum + (history.ownerOf(units[i]) === group ? rate : 0), 0),
+function skewOf({ chronicle }: PartitionBed, rates: readonly number[]): number {
+  const loads = [...chronicle.groupRecords.keys()].map((group) =>
+    rates.reduce((sum, rate, i) => sum + (chronicle.ownerOf(units[i]) === group ? rate : 0), 0),
   )
   return (Math.max(...loads) * loads.length) / loads.reduce((sum, load) => sum + load)
 }
@@ -52,7 +52,7 @@ function skewOf({ history }: PartitionBed, rates: readonly number[]): number {
 test('groups follow a skewed load, the moves stop, and the groups retire when it ends', async () => {
   const partitions = { balanceIntervalMs: 300, groupWritesPerSecond: 20 }
   await play({ groups: 'auto', isStandalone: true, isQuiet: true, partitions }, async (bed) => {
-    const { groupRecords } = bed.history
+    const { groupRecords } = bed.chronicle
     const client = bed.connect()
     await client.ensure(['/units', ...units])
     const rates = [12, 10, 8, 6, 4, 2, 2, 2, 2, 2, 2, 2]
@@ -67,8 +67,8 @@ test('groups follow a skewed load, the moves stop, and the groups retire when it
     await untilBalanced()
     await bed.sleep(2_000)
 
-    const hotGroup = bed.history.ownerOf(units[5])
-    const hot = units.map((unit) => bed.history.ownerOf(unit) === hotGroup)
+    const hotGroup = bed.chronicle.ownerOf(units[5])
+    const hot = units.map((unit) => bed.chronicle.ownerOf(unit) === hotGroup)
     const hotCount = hot.filter(Boolean).length
     for (const [i, isHot] of hot.entries()) rates[i] = isHot ? 44 / hotCount : 1
     assert.ok(skewOf(bed, rates) > 2)

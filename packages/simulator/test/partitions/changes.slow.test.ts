@@ -72,7 +72,7 @@ async function removeGroup(bed: PartitionBed, id: number): Promise<void> {
   const leader = bed.leaderOf(0)!
   const retire = (): void => leader.node!.groups.call(0, 'retireGroup', { id }, () => {})
   leader.host.after(0, 'input', 'retires a group', retire)
-  await bed.until(() => (bed.history.groupRecords.has(id) ? 'the group is left' : undefined))
+  await bed.until(() => (bed.chronicle.groupRecords.has(id) ? 'the group is left' : undefined))
 }
 
 async function historyOf(zk: ZooKeeper, path: string): Promise<string[]> {
@@ -140,7 +140,7 @@ test('a move that is aborted after its copy is complete gives no change', async 
     bed.requestMove(a, 2, bed.leaderOf(0))
     await bed.until(() => (isAborted ? undefined : 'the copy is not complete'))
     await bed.settle()
-    assert.equal(bed.history.ownerOf(a), 1)
+    assert.equal(bed.chronicle.ownerOf(a), 1)
     await zk.set(`${a}/x`, 'aborted')
     await bed.move(a, 2)
     await zk.delete(`${a}/x`)

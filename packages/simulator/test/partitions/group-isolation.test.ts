@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { GroupIsolation } from '../../src/partitions/checkers/clients/group-isolation.ts'
-import { CombinedHistory } from '../../src/partitions/model/combined-history.ts'
+import { CombinedChronicle } from '../../src/partitions/model/combined-chronicle.ts'
 import { usPerMs } from '../../src/world.ts'
 
 const session = 7n as SessionId
@@ -13,7 +13,7 @@ const excused = { timeoutMs: 500, group: 0, server: 'server1', delayMs: 1 }
 
 /** A client of `server1` with this timeout is disconnected `delayMs` after a term of the group has started on `server`. */
 function problemOf({ timeoutMs, group, server, delayMs }: typeof excused): string | undefined {
-  const checker = new GroupIsolation(new CombinedHistory())
+  const checker = new GroupIsolation(new CombinedChronicle())
   const moment = { client: 'script1', session, connection: 1 }
   const type = OpCode.createSession
   const header = { clientId: session, cxid: 0, zxid: 1, time: 0, type }
@@ -41,7 +41,7 @@ for (const [condition, facts] of Object.entries(violations))
   })
 
 function problemDuringSync(sendsSnapshot: boolean): string | undefined {
-  const checker = new GroupIsolation(new CombinedHistory())
+  const checker = new GroupIsolation(new CombinedChronicle())
   const moment = { client: 'script1', session, connection: 1 }
   checker.observe({ type: 'invoked', ...moment, xid: 1, operation: { type: 'sync', path: '/' } }, 0)
   const plan = { server: 'server2', learner: 'server1', committedZxid: 1, sendsSnapshot }

@@ -26,7 +26,7 @@ function untilTolerance(bed: PartitionBed, wanted: number): Promise<void> {
 }
 
 function untilPlaced(bed: PartitionBed, placed: readonly string[]): Promise<void> {
-  return bed.until(() => placed.find((unit) => bed.history.ownerOf(unit) === 0))
+  return bed.until(() => placed.find((unit) => bed.chronicle.ownerOf(unit) === 0))
 }
 
 async function promote(client: ScriptedClient, ...ids: readonly number[]): Promise<void> {
@@ -67,7 +67,7 @@ for (const consensus of consensusNames)
       const targetSizes: number[] = []
       bed.stepObservers.add((step, unit) => {
         if (step !== 'commit') return
-        const { to } = bed.history.unitRecords.get(unit)!.move!
+        const { to } = bed.chronicle.unitRecords.get(unit)!.move!
         const { peers } = bed.leaderOf(to)!.replicas.get(to)!.replicaParts.ensemble!
         targetSizes.push(peers.memberships.committed.quorums.voterIds.length)
       })
@@ -76,7 +76,7 @@ for (const consensus of consensusNames)
       await untilTolerance(bed, 1)
       await untilPlaced(bed, late)
       assert.deepEqual(targetSizes, [3, 3, 3])
-      assert.deepEqual(new Set(late.map((unit) => bed.history.ownerOf(unit))), new Set([1, 2, 3]))
+      assert.deepEqual(new Set(late.map((unit) => bed.chronicle.ownerOf(unit))), new Set([1, 2, 3]))
 
       bed.servers[0].switchOff(true)
       await assertWritable(bed, 'server2')
@@ -88,7 +88,7 @@ test('a move that was asked for is aborted if its target stays less durable', as
   await play(
     { voterCount: 5, groups: 2, partitions: { balanceIntervalMs: 60_000 } },
     async (bed) => {
-      const { groupRecords, unitRecords } = bed.history
+      const { groupRecords, unitRecords } = bed.chronicle
       const [unit] = units
       await bed.connect().ensure(['/units', unit])
       await bed.move(unit, 1)
@@ -100,7 +100,7 @@ test('a move that was asked for is aborted if its target stays less durable', as
       bed.requestMove(unit, 2, bed.leaderOf(0))
       await bed.until(() => (unitRecords.get(unit)!.move ? undefined : 'the move has not begun'))
       await bed.until(() => unitRecords.get(unit)!.move?.phase)
-      assert.equal(bed.history.ownerOf(unit), 1)
+      assert.equal(bed.chronicle.ownerOf(unit), 1)
 
       bed.servers[down - 1].switchOn()
       await bed.move(unit, 2)
@@ -135,7 +135,7 @@ test('a group without a majority delays the readiness of a restarted server only
   await play({ voterCount: 5, groups: 1, partitions }, async (bed) => {
     await untilTolerance(bed, 1)
     const [first, second, third] = bed.servers
-    assert.deepEqual(bed.history.groupRecords.get(1)!.hosts, [1, 2, 3])
+    assert.deepEqual(bed.chronicle.groupRecords.get(1)!.hosts, [1, 2, 3])
     for (const server of [first, second, third]) server.switchOff(false)
     third.switchOn()
     await bed.sleep(5_000)
@@ -148,7 +148,7 @@ test('a group without a majority delays the readiness of a restarted server only
 
 test('a group that has lost its only host is replaced if it is empty', async () => {
   await play({ groups: 3, partitions: { ...partitions, replicas: 1 } }, async (bed) => {
-    const { groupRecords } = bed.history
+    const { groupRecords } = bed.chronicle
     const client = bed.connect({ servers: ['server1'] })
     await client.ensure(['/units', units[0]])
     await bed.move(units[0], 1)

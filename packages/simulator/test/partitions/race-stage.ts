@@ -96,7 +96,7 @@ export class RaceStage {
     const xids = writes.map((write) => client.process.ask(write)!)
     client.process.host.pause()
     await bed.until(() =>
-      bed.history.commitOf(client.session!, xids.at(-1)!) ? undefined : 'it is not committed',
+      bed.chronicle.commitOf(client.session!, xids.at(-1)!) ? undefined : 'it is not committed',
     )
     const isServed = this.reconnect()
     client.process.host.resume()
@@ -113,7 +113,7 @@ export class RaceStage {
       act()
     }
     bed.stepObservers.add(observer)
-    bed.requestMove(a, bed.history.ownerOf(a) === 1 ? 3 : 1, bed.leaderOf(0))
+    bed.requestMove(a, bed.chronicle.ownerOf(a) === 1 ? 3 : 1, bed.leaderOf(0))
     await bed.until(() => (hasActed ? undefined : `step ${awaited} was not reached`))
     await bed.settle()
     bed.stepObservers.delete(observer)
@@ -123,7 +123,7 @@ export class RaceStage {
   async finish(): Promise<void> {
     await this.client.insist(set('/shared'))
     for (const client of this.#clients) await this.dismiss(client)
-    await this.bed.until(() => this.bed.history.leftoverSession())
+    await this.bed.until(() => this.bed.chronicle.leftoverSession())
     await this.bed.settle()
   }
 

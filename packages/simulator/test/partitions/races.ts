@@ -161,7 +161,7 @@ export const races = {
       for (const isInTarget of [false, true]) {
         const owner = stage.connect()
         await owner.ask(create(`${a}/lock-`, CreateMode.ephemeralSequential))
-        await stage.bed.move(b, isInTarget ? 4 - stage.bed.history.ownerOf(a) : 2)
+        await stage.bed.move(b, isInTarget ? 4 - stage.bed.chronicle.ownerOf(a) : 2)
         await owner.ask(set(b))
         await stage.moveAndAt(step, () => stage.bed.endSession(owner.session!))
         await stage.dismiss(owner)

@@ -48,7 +48,7 @@ for (const isStandalone of [false, true])
       assert.equal(client.lostConnectionCount, 0)
       await client.ask({ type: 'closeSession' })
       await bed.settle()
-      assert.deepEqual(bed.history.tree.nodes.get(a)?.children, [])
+      assert.deepEqual(bed.chronicle.tree.nodes.get(a)?.children, [])
     })
   })
 
@@ -80,7 +80,7 @@ for (const [lockParent, parents] of [
         assert.deepEqual(successor.events, [{ event: EventType.nodeDeleted, path: lock }])
         assert.ok(cleanUpCount > 0)
         for (const path of paths) {
-          assert.ok(!bed.history.tree.nodes.has(path))
+          assert.ok(!bed.chronicle.tree.nodes.has(path))
           assert.equal(
             (await successor.ask({ type: 'exists', path, watch: false })).err,
             ErrorCode.NoNode,
@@ -154,7 +154,7 @@ test('a move does not block the close that it waits for, if the session has also
     const { session } = owner
     bed.requestMove('/units/a', 2, bed.leaderOf(0))
     await bed.until(
-      () => (bed.history.openSessions.has(session!) ? 'it is open' : undefined),
+      () => (bed.chronicle.openSessions.has(session!) ? 'it is open' : undefined),
       1_500,
     )
     await bed.move('/units/a', 2)

@@ -3,7 +3,7 @@ import type { FaultTargets } from '../../src/faults/fault.ts'
 import { createEnsembleMember } from '../../src/server/ensemble-member-factory.ts'
 import { calmDisk } from '../../src/disk/simulated-disk.ts'
 import { disconnect } from '../../src/faults/withhold.ts'
-import { epochOf } from '../../src/history/txn-history.ts'
+import { epochOf } from '../../src/history/txn-chronicle.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
 import { usPerMs } from '../../src/world.ts'
 import {

@@ -7,7 +7,7 @@ import { CommitQuorum } from '../../src/checkers/consensus/commit-quorum.ts'
 import { LeaderEpochs } from '../../src/checkers/consensus/leader-epochs.ts'
 import { ServerFailures } from '../../src/checkers/consensus/server-failures.ts'
 import { TotalOrder } from '../../src/checkers/consensus/total-order.ts'
-import { TxnHistory } from '../../src/history/txn-history.ts'
+import { TxnChronicle } from '../../src/history/txn-chronicle.ts'
 import { BareMember } from './bare-member.ts'
 
 for (const voterCount of [1, 3, 5]) {
@@ -19,12 +19,12 @@ for (const voterCount of [1, 3, 5]) {
         clientCount: 1,
         createMember: (driver, options) => new BareMember(driver, options.zab),
         createCheckers: () => {
-          const history = new TxnHistory()
+          const chronicle = new TxnChronicle()
           return [
             new ServerFailures(),
             new LeaderEpochs(),
-            new TotalOrder(history),
-            new CommitQuorum(history),
+            new TotalOrder(chronicle),
+            new CommitQuorum(chronicle),
           ]
         },
       })

@@ -5,7 +5,7 @@ import { forgottenPath } from '@quorate/replica/access/forgotten-paths'
 import { textOf } from '../../client/operation-codec.ts'
 import { isSystemPath, type ModelNode } from '../../history/model-tree.ts'
 import type { Observation, PastRead } from '../../history/observation.ts'
-import { CommittedCursor, formatZxid } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid } from '../../history/txn-chronicle.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import { parentOf } from '../../history/txn-steps.ts'
 import { isAtOrBelow } from '../../partitions/model/units.ts'
@@ -71,7 +71,7 @@ export class PastAccess implements Checker {
 
   constructor(committed: CommittedTree, lanes: Lanes = singleLane) {
     this.#changes = new CommittedChanges(committed, lanes)
-    this.#txns = new CommittedCursor(committed.history)
+    this.#txns = new CommittedCursor(committed.chronicle)
   }
 
   observe(it: Observation): string | undefined {

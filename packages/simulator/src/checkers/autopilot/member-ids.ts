@@ -2,7 +2,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { type Electorate, electorateOf, reconfigurationIn } from '../../history/electorate.ts'
 import type { IdGranted, Observation } from '../../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
 /** An uninterrupted period during which an ID is in the membership. */
@@ -32,8 +32,8 @@ export class MemberIds implements Checker {
   readonly #sessions = new Set<SessionId>()
   #active: Electorate | undefined
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {

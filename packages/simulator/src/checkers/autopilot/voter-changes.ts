@@ -6,7 +6,7 @@ import {
   reconfigurationIn,
 } from '../../history/electorate.ts'
 import type { Observation, Proposed } from '../../history/observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
 

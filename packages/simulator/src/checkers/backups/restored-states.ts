@@ -10,7 +10,7 @@ interface Write {
   acknowledgedMs: number
 }
 
-interface EnsembleHistory {
+interface EnsembleChronicle {
   readonly startMs: number
   readonly inherited: ReadonlySet<string>
   readonly writeByMark: Map<string, Write>
@@ -40,7 +40,7 @@ export class RestoredStates implements Checker {
     'restored',
     'restoreRefused',
   ]
-  readonly #ensembles: EnsembleHistory[] = []
+  readonly #ensembles: EnsembleChronicle[] = []
 
   observe(observation: Observation, atUs: number): string | undefined {
     if (observation.type === 'ensembleStarted') {
@@ -113,6 +113,6 @@ export class RestoredStates implements Checker {
   }
 }
 
-function hasWrongClock({ behindMs, aheadMs }: EnsembleHistory): boolean {
+function hasWrongClock({ behindMs, aheadMs }: EnsembleChronicle): boolean {
   return behindMs > 0 || aheadMs > 0
 }

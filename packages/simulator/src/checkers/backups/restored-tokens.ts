@@ -1,7 +1,7 @@
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**

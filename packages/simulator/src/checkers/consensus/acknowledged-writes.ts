@@ -2,7 +2,7 @@ import { ErrorCode } from '@quorate/protocol/client/error-code'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { describe, isWrite } from '../../client/operation.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
-import { formatZxid, isEpochStart, type TxnHistory } from '../../history/txn-history.ts'
+import { formatZxid, isEpochStart, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { matchesReply } from '../write-transaction.ts'
 import { isRefusedByLimit } from '../../workload/floods.ts'
 import { isRefusedByGrants } from '../../workload/tenants.ts'
@@ -22,12 +22,12 @@ import { isMissingSubtree } from '../subtree-results.ts'
 export class AcknowledgedWrites implements Checker {
   readonly name = 'acknowledged-writes'
   readonly reads: Checker['reads'] = ['connected', 'replied', 'notified', 'recovered']
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #readOnlyConnections = new Set<number>()
   #lastShown: { readonly zxid: Zxid; readonly client: string; readonly xid: number } | undefined
 
-  constructor(history: TxnHistory) {
-    this.#history = history
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
   }
 
   observe(observation: Observation): string | undefined {
@@ -62,12 +62,12 @@ export class AcknowledgedWrites implements Checker {
     if (operation === undefined) return undefined
     if (
       isWrite(operation) &&
-      isFromHistory(operation.type, err) &&
+      isFromLog(operation.type, err) &&
       !isRefusedByLimit(operation, err) &&
       !isMissingSubtree(reply) &&
       !isRefusedByGrants(reply)
     ) {
-      const txn = this.#history.entryOf(zxid)?.txn
+      const txn = this.#chronicle.entryOf(zxid)?.txn
       const header = txn?.header
       if (txn === undefined || header?.clientId !== session || header.cxid !== xid)
         return `${client} was told that its request ${xid} is transaction ${formatZxid(zxid)}, which is ${header === undefined ? 'missing' : `request ${header.cxid} of session ${header.clientId}`}`
@@ -81,7 +81,7 @@ export class AcknowledgedWrites implements Checker {
 
   /** Counters begin at 1. A zxid with counter 0 stands for an epoch that has no transactions yet. */
   #isSettled(zxid: Zxid): boolean {
-    return this.#history.isCommitted(zxid) || isEpochStart(zxid)
+    return this.#chronicle.isCommitted(zxid) || isEpochStart(zxid)
   }
 }
 
@@ -95,6 +95,6 @@ const refusals: ReadonlySet<number> = new Set([
  * Whether a write with this reply has its own transaction. The reply to closeSession carries the last zxid of the batch that it was applied
  * in. A request that is rejected because its session has expired, has moved or is local has no transaction.
  */
-function isFromHistory(type: string, err: number): boolean {
+function isFromLog(type: string, err: number): boolean {
   return type !== 'closeSession' && !refusals.has(err)
 }

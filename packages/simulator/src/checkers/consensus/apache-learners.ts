@@ -4,7 +4,7 @@ import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
 import type { PacketSubject, ZabPacketSent } from '../../history/peer-observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -36,14 +36,14 @@ export class ApacheLearners implements Checker {
 
 const { proposal, commit, commitAndActivate, inform, informAndActivate, ping, sync, revalidate } =
   PacketType
-const history = [proposal, commit, commitAndActivate, inform, informAndActivate, ping]
+const chronicle = [proposal, commit, commitAndActivate, inform, informAndActivate, ping]
 
 /** The packets that each phase of the handshake allows, and those that end it. */
 const handshake: readonly Readonly<Record<'allows' | 'ends', readonly number[]>>[] = [
   { allows: [], ends: [PacketType.leaderInfo] },
   { allows: [], ends: [PacketType.diff, PacketType.trunc, PacketType.snap] },
-  { allows: history, ends: [PacketType.newLeader] },
-  { allows: history, ends: [PacketType.upToDate] },
+  { allows: chronicle, ends: [PacketType.newLeader] },
+  { allows: chronicle, ends: [PacketType.upToDate] },
 ]
 const toFollowers: readonly number[] = [proposal, commit, commitAndActivate, ping, sync, revalidate]
 const toObservers: readonly number[] = [inform, informAndActivate, ping, sync, revalidate]

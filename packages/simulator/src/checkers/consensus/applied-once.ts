@@ -2,7 +2,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { effectiveBodies, parentOf } from '../../history/txn-steps.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
@@ -24,8 +24,8 @@ export class AppliedOnce implements Checker {
   readonly #lastNumbers = new Map<string, number>()
   readonly #versions = new Map<string, number>()
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(_observation: Observation): string | undefined {

@@ -11,8 +11,8 @@ import {
   CommittedCursor,
   type CommittedTxn,
   formatZxid,
-  type TxnHistory,
-} from '../../history/txn-history.ts'
+  type TxnChronicle,
+} from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /** The memberships from which a leader needs a quorum for its next proposal. */
@@ -48,7 +48,7 @@ export class CommitQuorum implements Checker {
     'applied',
     'termStarted',
   ]
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #cursor: CommittedCursor
   readonly #durable = new Map<string, Zxid>()
   readonly #textByServer = new Map<string, string>()
@@ -59,9 +59,9 @@ export class CommitQuorum implements Checker {
   /** The membership of the last committed reconfiguration. Initially, that of the first leader. */
   #inForce: Electorate | undefined
 
-  constructor(history: TxnHistory) {
-    this.#history = history
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {
@@ -112,7 +112,7 @@ export class CommitQuorum implements Checker {
     this.#durable.set(server, zxid)
     const isLost = this.#lostDisks.delete(server)
     if (isLost || this.#inForce === undefined) return undefined
-    const last = this.#history.committed.findLast((txn) => txn.zxid <= before)?.zxid ?? 0
+    const last = this.#chronicle.committed.findLast((txn) => txn.zxid <= before)?.zxid ?? 0
     const problem = last <= zxid ? undefined : this.#problem(last, [this.#inForce])
     return problem === undefined
       ? undefined

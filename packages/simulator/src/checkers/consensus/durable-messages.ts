@@ -1,6 +1,6 @@
 import type { AckSent, Observation, VoteSent } from '../../history/observation.ts'
 import { ServerDisks } from '../../history/server-disks.ts'
-import { formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -13,14 +13,14 @@ import type { Checker } from '../checker.ts'
 export class DurableMessages implements Checker {
   readonly name = 'durable-messages'
   readonly reads: Checker['reads'] = [...ServerDisks.reads, 'voteSent', 'ackSent']
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #disks: ServerDisks
   readonly #hasBallots: boolean
   readonly #votesByServer = new Map<string, Map<number, string>>()
 
-  constructor(history: TxnHistory, consensus: 'raft' | 'paxos') {
-    this.#history = history
-    this.#disks = new ServerDisks(history)
+  constructor(chronicle: TxnChronicle, consensus: 'raft' | 'paxos') {
+    this.#chronicle = chronicle
+    this.#disks = new ServerDisks(chronicle)
     this.#hasBallots = consensus === 'paxos'
   }
 
@@ -47,7 +47,7 @@ export class DurableMessages implements Checker {
 
   #ackSent({ server, epoch, zxid }: AckSent): string | undefined {
     const { hardState, last } = this.#disks.of(server)
-    const entry = this.#history.entryOf(zxid)
+    const entry = this.#chronicle.entryOf(zxid)
     if (entry === undefined || !this.#disks.holds(server, entry))
       return `${server} acknowledges ${formatZxid(zxid)} with its log durable up to ${formatZxid(last.zxid)}`
     const stored = (this.#hasBallots ? hardState?.acceptedEpoch : hardState?.epoch) ?? 0

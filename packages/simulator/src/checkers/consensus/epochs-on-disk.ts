@@ -1,7 +1,7 @@
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type Electorate, electorateOf, isQuorum } from '../../history/electorate.ts'
 import type { Observation, TermStarted } from '../../history/observation.ts'
-import { formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -27,7 +27,7 @@ export class EpochsOnDisk implements Checker {
     'epochOnDisk',
     'termStarted',
   ]
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #durableByServer = new Map<string, Zxid>()
   readonly #epochByServer = new Map<string, number>()
   /** The last transaction that the leader of an epoch had when it began. */
@@ -35,8 +35,8 @@ export class EpochsOnDisk implements Checker {
   readonly #electorateByServer = new Map<string, Electorate>()
   readonly #lostDisks = new Set<string>()
 
-  constructor(history: TxnHistory) {
-    this.#history = history
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
   }
 
   observe(observation: Observation): string | undefined {
@@ -87,9 +87,9 @@ export class EpochsOnDisk implements Checker {
 
   /** Whether the history that ends at `lastZxid` contains `zxid`. */
   #has(lastZxid: Zxid, zxid: Zxid): boolean {
-    const last = this.#history.entryOf(lastZxid)
-    const entry = this.#history.entryOf(zxid)
-    return last !== undefined && entry !== undefined && this.#history.isPrefix(entry, last)
+    const last = this.#chronicle.entryOf(lastZxid)
+    const entry = this.#chronicle.entryOf(zxid)
+    return last !== undefined && entry !== undefined && this.#chronicle.isPrefix(entry, last)
   }
 
   #leaderStarted({ server, epoch }: TermStarted): string | undefined {

@@ -6,7 +6,7 @@ import {
   reconfigurationIn,
 } from '../../history/electorate.ts'
 import type { Observation } from '../../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
@@ -42,10 +42,10 @@ export class FailureTolerance implements Checker {
 
   /** @param dataGroups the checkers of the other groups that hold data, by their numbers */
   constructor(
-    history: TxnHistory,
+    chronicle: TxnChronicle,
     dataGroups: () => Iterable<readonly [number, FailureTolerance]> = () => [],
   ) {
-    this.#cursor = new CommittedCursor(history)
+    this.#cursor = new CommittedCursor(chronicle)
     this.#dataGroups = dataGroups
   }
 

@@ -6,18 +6,18 @@ import { candidateOf, ServerDisks } from '../../history/server-disks.ts'
 import {
   epochOf,
   formatZxid,
-  type HistoryEntry,
-  type TxnHistory,
-} from '../../history/txn-history.ts'
+  type ChronicleEntry,
+  type TxnChronicle,
+} from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /** What the servers have stored about one term or ballot. */
 interface EpochRecord {
   readonly candidateByVoter: Map<string, string>
   /** Paxos: where the log of each acceptor ended when it stored the ballot as accepted. */
-  readonly lastByAcceptor: Map<string, HistoryEntry>
+  readonly lastByAcceptor: Map<string, ChronicleEntry>
   /** The log with which the leader started. */
-  start: HistoryEntry | undefined
+  start: ChronicleEntry | undefined
   hasLeader: boolean
 }
 
@@ -34,15 +34,15 @@ interface EpochRecord {
 export class HardStates implements Checker {
   readonly name = 'hard-state'
   readonly reads: Checker['reads'] = [...ServerDisks.reads, 'proposed']
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #disks: ServerDisks
   readonly #hasBallots: boolean
   readonly #recordByEpoch = new Map<number, EpochRecord>()
   #clusterId: string | undefined
 
-  constructor(history: TxnHistory, consensus: 'raft' | 'paxos') {
-    this.#history = history
-    this.#disks = new ServerDisks(history)
+  constructor(chronicle: TxnChronicle, consensus: 'raft' | 'paxos') {
+    this.#chronicle = chronicle
+    this.#disks = new ServerDisks(chronicle)
     this.#hasBallots = consensus === 'paxos'
   }
 
@@ -91,7 +91,7 @@ export class HardStates implements Checker {
     const problem = this.#leads(server, epoch, lastZxid)
     if (problem !== undefined || !this.#hasBallots) return problem
     const record = this.#record(epoch)
-    record.start = this.#history.entryOf(lastZxid)
+    record.start = this.#chronicle.entryOf(lastZxid)
     const missing = this.#quorumProblem(lastZxid, (name) => record.lastByAcceptor.has(name))
     return missing === undefined
       ? this.#acceptanceProblem(epoch)
@@ -113,7 +113,7 @@ export class HardStates implements Checker {
   }
 
   #quorumProblem(lastZxid: Zxid, counts: (name: string) => boolean): string | undefined {
-    const last = this.#history.entryOf(lastZxid)
+    const last = this.#chronicle.entryOf(lastZxid)
     const electorate = last && this.#disks.electorateAt(last)
     if (electorate === undefined || isQuorum(electorate, counts)) return undefined
     const { voters } = electorate
@@ -124,7 +124,7 @@ export class HardStates implements Checker {
     const { start, lastByAcceptor } = this.#record(ballot)
     if (start === undefined) return undefined
     for (const [server, last] of lastByAcceptor)
-      if (!this.#history.isPrefix(start, last))
+      if (!this.#chronicle.isPrefix(start, last))
         return `${server} stored ballot ${ballot} as accepted with its log durable up to ${formatZxid(last.zxid)}; the leader of that ballot adopted ${formatZxid(start.zxid)}`
     return undefined
   }

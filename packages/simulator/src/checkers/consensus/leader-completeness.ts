@@ -1,7 +1,7 @@
 import { isQuorum } from '../../history/electorate.ts'
 import type { Observation } from '../../history/observation.ts'
 import { type ServerDisk, ServerDisks } from '../../history/server-disks.ts'
-import { formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -15,17 +15,17 @@ import type { Checker } from '../checker.ts'
 export class LeaderCompleteness implements Checker {
   readonly name = 'leader-completeness'
   readonly reads: Checker['reads'] = [...ServerDisks.reads, 'applied']
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #disks: ServerDisks
 
-  constructor(history: TxnHistory) {
-    this.#history = history
-    this.#disks = new ServerDisks(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
+    this.#disks = new ServerDisks(chronicle)
   }
 
   observe(observation: Observation): string | undefined {
     this.#disks.observe(observation)
-    const { lastCommitted } = this.#history
+    const { lastCommitted } = this.#chronicle
     for (const [server, disk] of this.#disks.all) {
       if (abstains(disk) || this.#disks.holds(server, lastCommitted)) continue
       const electorate = this.#disks.electorateAt(disk.last)

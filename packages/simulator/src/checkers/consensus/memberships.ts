@@ -10,8 +10,8 @@ import {
   CommittedCursor,
   formatZxid,
   isEpochStart,
-  type TxnHistory,
-} from '../../history/txn-history.ts'
+  type TxnChronicle,
+} from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -37,7 +37,7 @@ export class Memberships implements Checker {
     'applied',
     'membershipChanged',
   ]
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #consensus: ConsensusName
   readonly #cursor: CommittedCursor
   readonly #texts = new Map<string, { readonly server: string; readonly text: string }>()
@@ -51,17 +51,17 @@ export class Memberships implements Checker {
   /** A membership that was activated before its commit was observed. */
   #early: { readonly server: string; readonly version: number } | undefined
 
-  constructor(history: TxnHistory, consensus: ConsensusName = 'zab') {
+  constructor(chronicle: TxnChronicle, consensus: ConsensusName = 'zab') {
     this.#consensus = consensus
-    this.#history = history
-    this.#cursor = new CommittedCursor(history)
+    this.#chronicle = chronicle
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {
     const early = this.#early
     this.#early = undefined
     const isStart = observation.type === 'termStarted' && observation.server === early?.server
-    if (early !== undefined && !(isStart && this.#history.isCommitted(early.version)))
+    if (early !== undefined && !(isStart && this.#chronicle.isCommitted(early.version)))
       return notCommitted(early)
     switch (observation.type) {
       case 'serverEnded':
@@ -95,7 +95,7 @@ export class Memberships implements Checker {
     if (now < before)
       return `${server} goes back from membership ${before.toString(16)} to ${version}`
     if (now === 0) this.#firstTexts.set(server, text)
-    else if (!isEpochStart(now) && !this.#history.isCommitted(now)) {
+    else if (!isEpochStart(now) && !this.#chronicle.isCommitted(now)) {
       if (this.#consensus === 'zab') return notCommitted({ server, version: now })
       this.#early = { server, version: now }
     }

@@ -3,7 +3,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { isLinearizable, isWrite, type Operation } from '../../client/operation.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 import { isRefusedByLimit } from '../../workload/floods.ts'
 import { isRefusedByGrants } from '../../workload/tenants.ts'
@@ -27,14 +27,14 @@ interface ReadOnlyConnection {
 export class ReadOnlyService implements Checker {
   readonly name = 'read-only-service'
   readonly reads: Checker['reads'] = ['connected', 'disconnected', 'replied', ...committingTypes]
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #cursor: CommittedCursor
   readonly #connections = new Map<number, ReadOnlyConnection>()
   readonly #sessions = new Map<SessionId, string>()
 
-  constructor(history: TxnHistory) {
-    this.#history = history
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {
@@ -69,7 +69,7 @@ export class ReadOnlyService implements Checker {
     connection.zxid ??= zxid
     if (connection.zxid !== zxid)
       return `${client} is shown ${formatZxid(connection.zxid)} and then ${formatZxid(zxid)} by ${server}, which is read-only`
-    return this.#history.entryOf(zxid) === undefined
+    return this.#chronicle.entryOf(zxid) === undefined
       ? `${client} is shown ${formatZxid(zxid)} by ${server}, but no server logged it`
       : undefined
   }

@@ -4,7 +4,7 @@ import type { Restored } from '../../history/backup-observation.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation } from '../../history/observation.ts'
 import { digestOf, type NodeView, type TreeView } from '../../history/tree-view.ts'
-import { CommittedCursor, formatZxid } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid } from '../../history/txn-chronicle.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
 /**
@@ -39,7 +39,7 @@ export class RecoveredState implements Checker {
   constructor(committed: CommittedTree, hasModel = true) {
     this.#hasModel = hasModel
     this.#committed = committed
-    this.#cursor = new CommittedCursor(committed.history)
+    this.#cursor = new CommittedCursor(committed.chronicle)
     this.#tree = new Tree({
       extendedTypesEnabled: true,
       digestMismatched: ({ zxid }) => {
@@ -102,7 +102,7 @@ export class RecoveredState implements Checker {
     readonly server: string
     readonly view: TreeView
   }): string | undefined {
-    const { zxid } = this.#committed.history.lastCommitted
+    const { zxid } = this.#committed.chronicle.lastCommitted
     return view.lastZxid === zxid
       ? this.#compare(server, view)
       : `${server} ends with ${formatZxid(view.lastZxid)}; the history ends at ${formatZxid(zxid)}`

@@ -4,9 +4,9 @@ import { ServerDisks } from '../../history/server-disks.ts'
 import {
   epochOf,
   formatZxid,
-  type HistoryEntry,
-  type TxnHistory,
-} from '../../history/txn-history.ts'
+  type ChronicleEntry,
+  type TxnChronicle,
+} from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -23,20 +23,20 @@ import type { Checker } from '../checker.ts'
 export class SingleChangeQuorum implements Checker {
   readonly name = 'commit-quorum'
   readonly reads: Checker['reads'] = [...ServerDisks.reads, 'proposed', 'applied', 'termEnded']
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #disks: ServerDisks
   readonly #needsOwnEntry: boolean
   readonly #leaders = new Set<string>()
   /** The last entry that the leader of each epoch has appended. */
-  readonly #lastByEpoch = new Map<number, HistoryEntry>()
-  readonly #lostByServer = new Map<string, HistoryEntry>()
-  #checked: HistoryEntry
+  readonly #lastByEpoch = new Map<number, ChronicleEntry>()
+  readonly #lostByServer = new Map<string, ChronicleEntry>()
+  #checked: ChronicleEntry
 
-  constructor(history: TxnHistory, consensus: 'raft' | 'paxos') {
-    this.#history = history
-    this.#disks = new ServerDisks(history)
+  constructor(chronicle: TxnChronicle, consensus: 'raft' | 'paxos') {
+    this.#chronicle = chronicle
+    this.#disks = new ServerDisks(chronicle)
     this.#needsOwnEntry = consensus === 'raft'
-    this.#checked = history.root
+    this.#checked = chronicle.root
   }
 
   observe(observation: Observation): string | undefined {
@@ -71,7 +71,7 @@ export class SingleChangeQuorum implements Checker {
   }
 
   #proposed({ server, zxid, txn }: Proposed): string | undefined {
-    const entry = this.#history.entryOf(zxid)
+    const entry = this.#chronicle.entryOf(zxid)
     const isNew = zxid > (this.#lastByEpoch.get(epochOf(zxid))?.zxid ?? 0)
     if (entry?.parent === undefined || !isNew) return undefined
     this.#lastByEpoch.set(epochOf(zxid), entry)
@@ -87,7 +87,7 @@ export class SingleChangeQuorum implements Checker {
     { before, next }: { readonly before: Electorate; readonly next: Electorate },
   ): string | undefined {
     if (!this.#leaders.has(server)) return 'before its term has started'
-    if (!this.#history.isCommitted(before.version))
+    if (!this.#chronicle.isCommitted(before.version))
       return `while ${formatZxid(before.version)} is not committed`
     if (next.groups !== undefined) return 'with groups'
     const changed = [
@@ -98,7 +98,7 @@ export class SingleChangeQuorum implements Checker {
   }
 
   #checkCommit(server: string): string | undefined {
-    const entry = this.#history.lastCommitted
+    const entry = this.#chronicle.lastCommitted
     if (entry === this.#checked) return undefined
     this.#checked = entry
     const own = this.#disks.electorateAt(entry)
@@ -106,7 +106,7 @@ export class SingleChangeQuorum implements Checker {
     if (own === undefined || latest === undefined) return undefined
     const has = (name: string): boolean =>
       this.#disks.holds(name, entry) ||
-      this.#history.isPrefix(entry, this.#lostByServer.get(name) ?? this.#history.root)
+      this.#chronicle.isPrefix(entry, this.#lostByServer.get(name) ?? this.#chronicle.root)
     if (isQuorum(own, has) || isQuorum(latest, has)) return undefined
     const { voters, version } = own
     return `${server} treats ${formatZxid(entry.zxid)} as committed, but it is durable only on ${voters.filter((name) => has(name)).join(', ') || 'none'} of ${voters.join(', ')}, the voters of membership ${formatZxid(version)}`

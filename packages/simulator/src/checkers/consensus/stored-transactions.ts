@@ -1,6 +1,6 @@
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation, StoreChanged } from '../../history/observation.ts'
-import { formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 interface ServerStore {
@@ -34,11 +34,11 @@ export class StoredTransactions implements Checker {
     'termEnded',
     'serverEnded',
   ]
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #servers = new Map<string, ServerStore>()
 
-  constructor(history: TxnHistory) {
-    this.#history = history
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
   }
 
   observe(observation: Observation): string | undefined {
@@ -76,7 +76,7 @@ export class StoredTransactions implements Checker {
 
   #changed(server: ServerStore, { cause, zxid, mayOverflow }: StoreChanged): string | undefined {
     const { storedZxid = 0, durableZxid = Infinity } = server
-    const isCommitted = this.#history.isCommitted(zxid)
+    const isCommitted = this.#chronicle.isCommitted(zxid)
     server.storedZxid = zxid
     if (cause === 'replaced') server.baseZxid = zxid
     if (cause === 'checkpointed' && !isCommitted && zxid !== server.baseZxid)
@@ -100,7 +100,7 @@ export class StoredTransactions implements Checker {
   #serves(server: ServerStore): string | undefined {
     const { storedZxid = 0 } = server
     server.isInTerm = true
-    if (this.#history.isCommitted(storedZxid)) return undefined
+    if (this.#chronicle.isCommitted(storedZxid)) return undefined
     return `serves with ${formatZxid(storedZxid)} in its store, which is not committed`
   }
 

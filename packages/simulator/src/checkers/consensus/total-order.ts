@@ -16,12 +16,12 @@ import type {
 import {
   epochOf,
   formatZxid,
-  type HistoryEntry,
+  type ChronicleEntry,
   isEpochStart,
   isSuccessor,
   lastCommittedIn,
-  type TxnHistory,
-} from '../../history/txn-history.ts'
+  type TxnChronicle,
+} from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /** Synchronisation plans kept per leader and learner. After a reconnect, a leader may run an older plan after the latest one. */
@@ -29,8 +29,8 @@ const plansMax = 4
 
 /** What is known about one server. `logged` and `applied` are undefined until its current process reports something. */
 interface ServerLog {
-  logged: HistoryEntry | undefined
-  applied: HistoryEntry | undefined
+  logged: ChronicleEntry | undefined
+  applied: ChronicleEntry | undefined
   durableZxid: Zxid
   /** Files were damaged since the last load. */
   isDamaged?: boolean
@@ -38,11 +38,11 @@ interface ServerLog {
   /** The server that last told this one how it will be synchronised. */
   synchronisedBy: string | undefined
   /** The end of the log when the server was told to truncate it. Cleared when the server reports a load. */
-  cutFrom: HistoryEntry | undefined
+  cutFrom: ChronicleEntry | undefined
   /** The server was told to install a snapshot. Cleared when it reports a load, or gets another instruction. */
   isReplacing: boolean
   /** For each leader, the histories that it planned to synchronise this server to. */
-  plans: Map<string, readonly HistoryEntry[]>
+  plans: Map<string, readonly ChronicleEntry[]>
   /** Whether the server has reported an observation that only ensemble members report. */
   isMember: boolean
 }
@@ -67,13 +67,13 @@ interface ServerLog {
  */
 export class TotalOrder implements Checker {
   readonly name = 'total-order'
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   readonly #consensus: ConsensusName
   readonly #servers = new Map<string, ServerLog>()
-  readonly #startByEpoch = new Map<number, HistoryEntry>()
+  readonly #startByEpoch = new Map<number, ChronicleEntry>()
 
-  constructor(history: TxnHistory, consensus: ConsensusName = 'zab') {
-    this.#history = history
+  constructor(chronicle: TxnChronicle, consensus: ConsensusName = 'zab') {
+    this.#chronicle = chronicle
     this.#consensus = consensus
   }
 
@@ -126,7 +126,7 @@ export class TotalOrder implements Checker {
     const { term } = server
     if (term?.role === 'leading' && epochOf(zxid) !== term.epoch)
       return `proposes ${formatZxid(zxid)} while it leads epoch ${term.epoch}`
-    const parent = server.logged ?? server.applied ?? this.#history.lastCommitted
+    const parent = server.logged ?? server.applied ?? this.#chronicle.lastCommitted
     const entry = this.#entry(parent, server, { txn, bytes })
     if (typeof entry === 'string') return entry
     if (entry.parent !== parent)
@@ -139,7 +139,7 @@ export class TotalOrder implements Checker {
     const server = this.#server(name)
     const before = server.applied
     const isDelivered = server.isMember ? server.term !== undefined : !isReplay
-    const parent = before ?? (isDelivered ? this.#history.lastCommitted : undefined)
+    const parent = before ?? (isDelivered ? this.#chronicle.lastCommitted : undefined)
     const entry = this.#entry(parent, server, { txn, bytes })
     if (typeof entry === 'string') return entry
     // A new load has begun, replaying from a snapshot that is older than what was applied before.
@@ -147,19 +147,19 @@ export class TotalOrder implements Checker {
     if (parent !== undefined && entry.parent !== parent)
       return `applies ${formatZxid(zxid)} after ${formatZxid(parent.zxid)}; its predecessor is ${formatZxid(entry.parent?.zxid ?? 0)}`
     server.applied = entry
-    return isDelivered ? this.#history.commit(entry) : undefined
+    return isDelivered ? this.#chronicle.commit(entry) : undefined
   }
 
   /** A standalone server is its own leader, so everything that it recovers is committed. */
   #recovered({ server: name, view }: Recovered): string | undefined {
     const server = this.#server(name)
-    const entry = this.#history.entryOf(view.lastZxid)
+    const entry = this.#chronicle.entryOf(view.lastZxid)
     if (entry === undefined)
       return `recovered with ${formatZxid(view.lastZxid)}, which no server logged`
     server.logged = entry
     server.applied = entry
-    const last = this.#history.lastCommitted
-    const problem = this.#history.commit(entry)
+    const last = this.#chronicle.lastCommitted
+    const problem = this.#chronicle.commit(entry)
     if (problem !== undefined) return `recovered a wrong state: ${problem}`
     if (entry.position >= last.position) return undefined
     return `recovered with ${formatZxid(entry.zxid)} and lacks the committed ${formatZxid(last.zxid)}`
@@ -175,7 +175,7 @@ export class TotalOrder implements Checker {
   #loaded({ server: name, cause, view }: Loaded): string | undefined {
     const server = this.#server(name)
     server.isMember = true
-    const entry = this.#history.entryOf(view.lastZxid)
+    const entry = this.#chronicle.entryOf(view.lastZxid)
     if (entry === undefined) return `loads ${formatZxid(view.lastZxid)}, which no server logged`
     const isStart = server.logged === undefined
     server.logged = entry
@@ -195,16 +195,16 @@ export class TotalOrder implements Checker {
     if (isReplaced && this.#consensus !== 'zab')
       return this.#erasureProblem(server, entry, durableZxid)
     const isNoOlder = isReplaced && this.#hasAllOfAPlan(server, entry)
-    return this.#history.isCommitted(durableZxid) && !isNoOlder
+    return this.#chronicle.isCommitted(durableZxid) && !isNoOlder
       ? `loads ${formatZxid(entry.zxid)} after making the committed ${formatZxid(durableZxid)} durable`
       : undefined
   }
 
-  #erasureProblem(server: ServerLog, entry: HistoryEntry, durableZxid: Zxid): string | undefined {
-    const before = this.#history.entryOf(durableZxid) ?? this.#history.root
+  #erasureProblem(server: ServerLog, entry: ChronicleEntry, durableZxid: Zxid): string | undefined {
+    const before = this.#chronicle.entryOf(durableZxid) ?? this.#chronicle.root
     const plans = server.plans.get(server.synchronisedBy ?? '') ?? [lastCommittedIn(before)]
-    const common = plans.map((plan) => this.#history.lastCommon(plan, before))
-    return common.some((last) => this.#history.isPrefix(last, entry))
+    const common = plans.map((plan) => this.#chronicle.lastCommon(plan, before))
+    return common.some((last) => this.#chronicle.isPrefix(last, entry))
       ? undefined
       : `replaces its log with a snapshot at ${formatZxid(entry.zxid)}, although it matches its leader's history up to ${formatZxid(common.at(-1)!.zxid)}`
   }
@@ -212,7 +212,7 @@ export class TotalOrder implements Checker {
   #historyCut({ server: name, zxid }: HistoryCut): string | undefined {
     const server = this.#server(name)
     server.isMember = true
-    const entry = this.#history.entryOf(zxid)
+    const entry = this.#chronicle.entryOf(zxid)
     if (entry === undefined)
       return `truncates its log at ${formatZxid(zxid)}, which no server logged`
     const before = server.logged
@@ -227,31 +227,33 @@ export class TotalOrder implements Checker {
   /** @param mayBeHalfDone the server crashed during the truncation, and may have removed only the later files */
   #cutProblem(
     server: ServerLog,
-    entry: HistoryEntry,
-    before: HistoryEntry,
+    entry: ChronicleEntry,
+    before: ChronicleEntry,
     mayBeHalfDone: boolean,
   ): string | undefined {
     const { zxid } = entry
-    if (!this.#history.isPrefix(entry, before))
+    if (!this.#chronicle.isPrefix(entry, before))
       return `truncates its log at ${formatZxid(zxid)}, which is not in it`
     const plans = server.plans.get(server.synchronisedBy ?? '') ?? [lastCommittedIn(before)]
-    const common = plans.map((plan) => this.#history.lastCommon(plan, before))
-    const isDone = (last: HistoryEntry): boolean =>
-      last === entry || (mayBeHalfDone && this.#history.isPrefix(last, entry))
+    const common = plans.map((plan) => this.#chronicle.lastCommon(plan, before))
+    const isDone = (last: ChronicleEntry): boolean =>
+      last === entry || (mayBeHalfDone && this.#chronicle.isPrefix(last, entry))
     return common.some(isDone)
       ? undefined
       : `truncates its log at ${formatZxid(zxid)}, although it matches its leader's history up to ${formatZxid(common.at(-1)!.zxid)}`
   }
 
   /** Whether `entry` includes everything that the server's leader had committed when it planned a synchronisation. */
-  #hasAllOfAPlan(server: ServerLog, entry: HistoryEntry): boolean {
+  #hasAllOfAPlan(server: ServerLog, entry: ChronicleEntry): boolean {
     const plans = server.plans.get(server.synchronisedBy ?? '') ?? []
-    return plans.some((plan) => this.#history.isPrefix(plan, entry))
+    return plans.some((plan) => this.#chronicle.isPrefix(plan, entry))
   }
 
   #planned({ server, learner, committedZxid }: SyncPlanned): void {
     const entry =
-      this.#consensus === 'zab' ? this.#history.entryOf(committedZxid) : this.#server(server).logged
+      this.#consensus === 'zab'
+        ? this.#chronicle.entryOf(committedZxid)
+        : this.#server(server).logged
     if (entry === undefined) return
     const { plans } = this.#server(learner)
     // What a learner shares with a Raft or Paxos leader's log is the same for all of its connections, so the last plan is exact.
@@ -261,7 +263,7 @@ export class TotalOrder implements Checker {
 
   #termStarted(term: TermStarted): string | undefined {
     const server = this.#server(term.server)
-    const entry = this.#history.entryOf(term.lastZxid)
+    const entry = this.#chronicle.entryOf(term.lastZxid)
     server.isMember = true
     if (entry === undefined || (server.applied !== undefined && server.applied !== entry))
       return `is ${term.role} from ${formatZxid(term.lastZxid)}, but has applied ${formatZxid(server.applied?.zxid ?? 0)}`
@@ -273,12 +275,12 @@ export class TotalOrder implements Checker {
       : this.#learnerStarted(term, entry)
   }
 
-  #leaderStarted({ epoch }: TermStarted, entry: HistoryEntry): string | undefined {
+  #leaderStarted({ epoch }: TermStarted, entry: ChronicleEntry): string | undefined {
     // The leader of an earlier epoch may start late, after later epochs have committed transactions. It need not have those.
-    let required = this.#history.lastCommitted
+    let required = this.#chronicle.lastCommitted
     while (epochOf(required.zxid) >= epoch && required.parent !== undefined)
       required = required.parent
-    const problem = this.#history.commit(entry)
+    const problem = this.#chronicle.commit(entry)
     if (problem !== undefined) return `starts to lead epoch ${epoch}: ${problem}`
     this.#startByEpoch.set(epoch, entry)
     if (epochOf(entry.zxid) >= epoch && !(this.#consensus === 'raft' && isNoOpOf(epoch, entry)))
@@ -288,7 +290,7 @@ export class TotalOrder implements Checker {
       : `starts to lead epoch ${epoch} from ${formatZxid(entry.zxid)} and lacks the committed ${formatZxid(required.zxid)}`
   }
 
-  #learnerStarted({ epoch, role }: TermStarted, entry: HistoryEntry): string | undefined {
+  #learnerStarted({ epoch, role }: TermStarted, entry: ChronicleEntry): string | undefined {
     const start = this.#startByEpoch.get(epoch)
     if (start === undefined) return `is ${role} in epoch ${epoch}, which has no leader`
     if (entry.position < 0)
@@ -300,12 +302,12 @@ export class TotalOrder implements Checker {
 
   /** Finds or adds the entry for this transaction. Returns a violation if the transaction conflicts with the history. */
   #entry(
-    parent: HistoryEntry | undefined,
+    parent: ChronicleEntry | undefined,
     { isMember }: ServerLog,
     { txn, bytes }: { readonly txn: Txn; readonly bytes: Uint8Array | undefined },
-  ): HistoryEntry | string {
+  ): ChronicleEntry | string {
     const { zxid } = txn.header
-    const known = this.#history.entryOf(zxid)
+    const known = this.#chronicle.entryOf(zxid)
     if (known !== undefined) {
       if (isSame(known, txn, bytes)) {
         known.bytes ??= bytes
@@ -314,11 +316,11 @@ export class TotalOrder implements Checker {
       if (isMember || known.position >= 0)
         return `has a second, different transaction ${formatZxid(zxid)}`
     }
-    const before = parent ?? this.#history.entryOf(zxid - 1)
+    const before = parent ?? this.#chronicle.entryOf(zxid - 1)
     if (before === undefined) return `has ${formatZxid(zxid)} but no server had its predecessor`
     if (!isSuccessor(zxid, before.zxid))
       return `has ${formatZxid(zxid)} after ${formatZxid(before.zxid)}`
-    return this.#history.add(before, txn, bytes)
+    return this.#chronicle.add(before, txn, bytes)
   }
 
   #server(name: string): ServerLog {
@@ -340,7 +342,7 @@ export class TotalOrder implements Checker {
   }
 }
 
-function isNoOpOf(epoch: number, { zxid, txn }: HistoryEntry): boolean {
+function isNoOpOf(epoch: number, { zxid, txn }: ChronicleEntry): boolean {
   const isFirst = epochOf(zxid) === epoch && isEpochStart(zxid - 1)
   return isFirst && txn?.body.type === OpCode.error && txn.header.clientId === 0n
 }
@@ -349,7 +351,7 @@ function told(server: string, problem: string | undefined): string | undefined {
   return problem === undefined ? undefined : `${server} ${problem}`
 }
 
-function isSame(known: HistoryEntry, txn: Txn, bytes: Uint8Array | undefined): boolean {
+function isSame(known: ChronicleEntry, txn: Txn, bytes: Uint8Array | undefined): boolean {
   if (known.bytes !== undefined && bytes !== undefined)
     return known.bytes === bytes || isEqual(known.bytes, bytes)
   const { clientId, cxid, type, time } = txn.header

@@ -1,6 +1,6 @@
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Connected, Observation } from '../../history/observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 const restoring: ReadonlySet<string> = new Set(['auth', 'ping', 'setWatches'])

@@ -7,8 +7,8 @@ import type {
   BarrierReported,
   Observation,
 } from '../../history/observation.ts'
-import { SiblingHistory } from '../../history/sibling-history.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { SiblingChronicle } from '../../history/sibling-chronicle.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -24,12 +24,12 @@ export class BarrierPassages implements Checker {
   readonly name = 'barrier-passages'
   readonly reads: Checker['reads'] = ['barrierTold', 'barrierEntered', 'barrierLeft']
   readonly #committed: CommittedTree
-  readonly #siblings: SiblingHistory
+  readonly #siblings: SiblingChronicle
 
   /** @param root the parent of all double barriers */
   constructor(committed: CommittedTree, { root }: { readonly root: string }) {
     this.#committed = committed
-    this.#siblings = new SiblingHistory(committed, root)
+    this.#siblings = new SiblingChronicle(committed, root)
   }
 
   observe(observation: Observation): string | undefined {

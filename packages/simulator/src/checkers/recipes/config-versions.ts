@@ -4,7 +4,7 @@ import { parseSetting, type Setting } from '../../client/jobs/config-job.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ConfigSeen, ConfigWritten, Observation, Rested } from '../../history/observation.ts'
 import { charsOf } from '../../history/tree-view.ts'
-import { CommittedCursor } from '../../history/txn-history.ts'
+import { CommittedCursor } from '../../history/txn-chronicle.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
@@ -37,7 +37,7 @@ export class ConfigVersions implements Checker {
     committed: CommittedTree,
     { path, first }: { readonly path: string; readonly first: string },
   ) {
-    this.#cursor = new CommittedCursor(committed.history)
+    this.#cursor = new CommittedCursor(committed.chronicle)
     this.#path = path
     this.#present = { version: -1, value: first }
     this.#versionByValue.set(first, -1)

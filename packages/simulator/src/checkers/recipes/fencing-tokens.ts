@@ -3,7 +3,7 @@ import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'
 import { lockOfTokenPath } from '../../workload/contended.ts'
 import { type Checker, committingTypes } from '../checker.ts'
@@ -18,8 +18,8 @@ export class FencingTokens implements Checker {
   readonly #cursor: CommittedCursor
   readonly #tokensByLock = new Map<string, number>()
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(_observation: Observation): string | undefined {

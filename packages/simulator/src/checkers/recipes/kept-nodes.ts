@@ -4,7 +4,7 @@ import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { NodeHeld, NodeLeft, Observation, Rested } from '../../history/observation.ts'
 import { charsOf } from '../../history/tree-view.ts'
-import { CommittedCursor, formatZxid } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid } from '../../history/txn-chronicle.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'
 import type { Checker } from '../checker.ts'
 import { ExpiryTime } from '../sessions/expiry-time.ts'
@@ -48,7 +48,7 @@ export class KeptNodes implements Checker {
 
   constructor(committed: CommittedTree) {
     this.#committed = committed
-    this.#cursor = new CommittedCursor(committed.history)
+    this.#cursor = new CommittedCursor(committed.chronicle)
   }
 
   observe(observation: Observation, nowUs: number): string | undefined {

@@ -1,6 +1,6 @@
 import type { Granted, Observation } from '../../history/observation.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { holdersMax } from '../../workload/contended.ts'
 import type { Checker } from '../checker.ts'
 

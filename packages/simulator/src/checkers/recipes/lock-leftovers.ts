@@ -1,7 +1,7 @@
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation } from '../../history/observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { contendedRoot } from '../../workload/contended.ts'
 import type { Checker } from '../checker.ts'
 import { ExpiryTime } from '../sessions/expiry-time.ts'

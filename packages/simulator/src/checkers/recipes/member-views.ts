@@ -2,8 +2,8 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import { firstState } from '../../history/node-states.ts'
 import type { Looked, Observation, Rested } from '../../history/observation.ts'
-import { SiblingHistory } from '../../history/sibling-history.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { SiblingChronicle } from '../../history/sibling-chronicle.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /** What a process has seen of a parent's children. */
@@ -26,12 +26,12 @@ export class MemberViews implements Checker {
   readonly name = 'member-views'
   readonly reads: Checker['reads'] = ['lookBegun', 'looked', 'memberEnded', 'rested']
   readonly #committed: CommittedTree
-  readonly #siblings: SiblingHistory
+  readonly #siblings: SiblingChronicle
   readonly #viewsByClient = new Map<string, Map<string, View>>()
 
   constructor(committed: CommittedTree, options: { readonly root: string }) {
     this.#committed = committed
-    this.#siblings = new SiblingHistory(committed, options.root)
+    this.#siblings = new SiblingChronicle(committed, options.root)
   }
 
   observe(observation: Observation): string | undefined {

@@ -2,7 +2,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ModelChange } from '../../history/model-tree.ts'
 import type { Holding, Observation } from '../../history/observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
 /**

@@ -2,8 +2,8 @@ import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ModelNode } from '../../history/model-tree.ts'
 import type { Observation, ShareTaken } from '../../history/observation.ts'
-import { SiblingHistory } from '../../history/sibling-history.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { SiblingChronicle } from '../../history/sibling-chronicle.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 interface Share {
@@ -22,7 +22,7 @@ export class PartitionShares implements Checker {
   readonly name = 'partition-shares'
   readonly reads: Checker['reads'] = ['shareTaken', 'shareEnded', 'memberEnded', 'rested', 'ended']
   readonly #committed: CommittedTree
-  readonly #siblings: SiblingHistory
+  readonly #siblings: SiblingChronicle
   readonly #path: string
   readonly #items: readonly string[]
   readonly #shareByClient = new Map<string, Share>()
@@ -33,7 +33,7 @@ export class PartitionShares implements Checker {
     { path, items }: { readonly path: string; readonly items: readonly string[] },
   ) {
     this.#committed = committed
-    this.#siblings = new SiblingHistory(committed, path)
+    this.#siblings = new SiblingChronicle(committed, path)
     this.#path = path
     this.#items = items
   }

@@ -3,7 +3,7 @@ import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { NodesKept } from '../../history/healing-observation.ts'
 import type { ModelChange } from '../../history/model-tree.ts'
 import type { Invoked, Observation } from '../../history/observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
 /**

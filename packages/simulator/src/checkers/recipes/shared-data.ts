@@ -8,7 +8,7 @@ import type {
   TakeEnded,
 } from '../../history/observation.ts'
 import type { TreeView } from '../../history/tree-view.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 interface Items {

@@ -3,7 +3,7 @@ import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { Fired } from '../../history/member-observation.ts'
 import type { Observation } from '../../history/observation.ts'
-import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'
 import type { Checker } from '../checker.ts'
 
@@ -22,8 +22,8 @@ export class SingleFirings implements Checker {
   readonly #claimantByKey = new Map<string, string>()
   readonly #runnerByKey = new Map<string, string>()
 
-  constructor(history: TxnHistory, { path }: { readonly path: string }) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle, { path }: { readonly path: string }) {
+    this.#cursor = new CommittedCursor(chronicle)
     this.#recordPath = `${path}/firings`
   }
 

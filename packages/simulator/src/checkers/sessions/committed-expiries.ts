@@ -2,7 +2,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
-import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { committingTypes } from '../checker.ts'
 
 /** Tracks when the expiries of sessions commit. In a partitioned ensemble, only the proposal distinguishes an expiry from a close. */
@@ -12,8 +12,8 @@ export class CommittedExpiries {
   readonly #cursor: CommittedCursor
   readonly #proposed = new Set<SessionId>()
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   /** @returns whether any expiry has been committed since the last call */

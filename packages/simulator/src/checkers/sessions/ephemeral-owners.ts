@@ -3,7 +3,7 @@ import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { isSessionOwner, type TreeView } from '../../history/tree-view.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
@@ -25,8 +25,8 @@ export class EphemeralOwners implements Checker {
   readonly #readOnlyConnections = new Set<number>()
   readonly #cursor: CommittedCursor
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {

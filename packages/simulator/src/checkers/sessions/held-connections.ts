@@ -8,7 +8,7 @@ import type {
   ServerClosed,
   TermStarted,
 } from '../../history/observation.ts'
-import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { driftPpmMax } from '../../host.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
@@ -96,8 +96,8 @@ export class HeldConnections implements Checker {
   /** The sessions that a client or a server has begun to close. */
   readonly #ending = new Set<SessionId>()
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation, atUs: number): string | undefined {

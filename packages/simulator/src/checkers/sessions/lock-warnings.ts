@@ -1,6 +1,6 @@
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
-import type { TxnHistory } from '../../history/txn-history.ts'
+import type { TxnChronicle } from '../../history/txn-chronicle.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
 import { CommittedExpiries } from './committed-expiries.ts'
@@ -40,8 +40,8 @@ export class LockWarnings implements Checker {
   readonly #open = new Map<number, { readonly server: string; sentAtUs: number }>()
   readonly #beliefs = new Map<number, Belief>()
 
-  constructor(history: TxnHistory) {
-    this.#expiries = new CommittedExpiries(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#expiries = new CommittedExpiries(chronicle)
   }
 
   observe(observation: Observation, atUs: number): string | undefined {

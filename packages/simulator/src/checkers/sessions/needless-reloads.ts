@@ -1,6 +1,6 @@
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Observation } from '../../history/observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { usPerMs } from '../../world.ts'
 
 /** No server becomes read-only sooner after its term, however its clock drifts. */

@@ -3,7 +3,7 @@ import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { limitsPath } from '@quorate/replica/admission/limits'
 import { isLinearizable, type Operation } from '../../client/operation.ts'
 import type { Invoked, LinksIdle, Observation, Proposed } from '../../history/observation.ts'
-import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -60,8 +60,8 @@ export class NeedlessWaits implements Checker {
   #hasApacheLearner = false
   #hasLimits = false
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation): string | undefined {

@@ -1,6 +1,6 @@
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Connected, Observation } from '../../history/observation.ts'
-import type { TxnHistory } from '../../history/txn-history.ts'
+import type { TxnChronicle } from '../../history/txn-chronicle.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
 import { CommittedExpiries } from './committed-expiries.ts'
@@ -34,8 +34,8 @@ export class ReplyLeases implements Checker {
   readonly #visitByConnection = new Map<number, Visit>()
   readonly #leaseBySession = new Map<SessionId, Lease>()
 
-  constructor(history: TxnHistory) {
-    this.#expiries = new CommittedExpiries(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#expiries = new CommittedExpiries(chronicle)
   }
 
   observe(observation: Observation, atUs: number): string | undefined {

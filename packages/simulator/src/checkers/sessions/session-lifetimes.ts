@@ -1,7 +1,7 @@
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Connected, Observation, Proposed } from '../../history/observation.ts'
-import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, type TxnChronicle } from '../../history/txn-chronicle.ts'
 import { driftPpmMax } from '../../host.ts'
 import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
@@ -83,9 +83,9 @@ export class SessionLifetimes implements Checker {
   /** Whether the servers form an ensemble. A standalone server never reports `termStarted`. */
   #isEnsemble = false
 
-  constructor(history: TxnHistory, tickTimeMs = 200) {
+  constructor(chronicle: TxnChronicle, tickTimeMs = 200) {
     this.#latenessMs = lateness.commitMs + lateness.ticks * tickTimeMs
-    this.#cursor = new CommittedCursor(history)
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation, atUs: number): string | undefined {

@@ -10,7 +10,12 @@ import type {
   Released,
   Replied,
 } from '../../history/observation.ts'
-import { CommittedCursor, epochOf, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import {
+  CommittedCursor,
+  epochOf,
+  formatZxid,
+  type TxnChronicle,
+} from '../../history/txn-chronicle.ts'
 import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
@@ -82,8 +87,8 @@ export class SessionMoves implements Checker {
   /** By connection, when the connect response became readable by the client. */
   readonly #welcomedAtUs = new Map<number, number>()
 
-  constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+  constructor(chronicle: TxnChronicle) {
+    this.#cursor = new CommittedCursor(chronicle)
   }
 
   observe(observation: Observation, atUs: number): string | undefined {

@@ -12,7 +12,7 @@ import { textOf } from '../../client/operation-codec.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ModelChange, ModelNode } from '../../history/model-tree.ts'
 import type { StreamItem } from '../../history/stream-observation.ts'
-import { CommittedCursor, formatZxid } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid } from '../../history/txn-chronicle.ts'
 import { isAtOrBelow } from '../../partitions/model/units.ts'
 import { statProblem } from '../read-state.ts'
 
@@ -53,7 +53,7 @@ export class CommittedChanges {
 
   constructor(committed: CommittedTree, lanes: Lanes) {
     this.#committed = committed
-    this.#txns = new CommittedCursor(committed.history)
+    this.#txns = new CommittedCursor(committed.chronicle)
     this.lanes = lanes
   }
 

@@ -1,5 +1,5 @@
 import type { Observation, Retained } from '../../history/observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
 import { shortensJournal } from '../../directory/file-removals.ts'

@@ -7,7 +7,7 @@
  */
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { StreamItem, StreamTarget } from '../../history/stream-observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { parentOf } from '../../history/txn-steps.ts'
 import { isAtOrBelow } from '../../partitions/model/units.ts'
 import {

@@ -16,7 +16,7 @@ import { Runner } from '../../runner.ts'
 import type { SimulationResult } from '../../simulation-result.ts'
 import type { Topology } from '../../topology.ts'
 import { usPerMs } from '../../world.ts'
-import type { CombinedHistory } from '../model/combined-history.ts'
+import type { CombinedChronicle } from '../model/combined-chronicle.ts'
 import { PartitionedEnsemble } from '../partitioned-ensemble.ts'
 import type { PartitionServer } from '../servers/partition-server.ts'
 import { bedDefaults, type BedOptions, topologyOf } from './bed-options.ts'
@@ -26,7 +26,7 @@ export class PartitionBed extends Runner {
   readonly ensemble: PartitionedEnsemble
   readonly servers: readonly PartitionServer[]
   /** What the groups have committed so far. */
-  readonly history: CombinedHistory
+  readonly chronicle: CombinedChronicle
   /** The writes to connections with other servers, by the name of the sending server. */
   readonly peerMessageCounts: Map<string, number>
   /** The transactions that each group has committed. */
@@ -41,9 +41,9 @@ export class PartitionBed extends Runner {
     this.#topology = topologyOf(options)
     this.ensemble = new PartitionedEnsemble(this, options)
     this.servers = this.ensemble.machines
-    this.history = this.ensemble.history
+    this.chronicle = this.ensemble.chronicle
     this.peerMessageCounts = this.ensemble.traffic.messageCounts
-    this.commitCounts = this.history.commitCounts
+    this.commitCounts = this.chronicle.commitCounts
     this.stepObservers = this.ensemble.stepObservers
   }
 
@@ -82,12 +82,12 @@ export class PartitionBed extends Runner {
 
   /** Moves a subtree to another replication group. Resolves when that group owns it and the move is finished. */
   async move(unit: string, to: GroupId): Promise<void> {
-    const { unitRecords } = this.history
+    const { unitRecords } = this.chronicle
     let askedAtUs = -Infinity
     await this.until(() => {
       const record = unitRecords.get(unit)
       if (record?.move !== undefined) return `the move of ${unit} is ${record.move.phase}`
-      if (this.history.ownerOf(unit) === to) return undefined
+      if (this.chronicle.ownerOf(unit) === to) return undefined
       if (this.scheduler.nowUs - askedAtUs > 100 * usPerMs) {
         askedAtUs = this.scheduler.nowUs
         this.requestMove(unit, to, this.leaderOf(0))

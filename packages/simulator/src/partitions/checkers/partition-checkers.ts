@@ -27,10 +27,10 @@ import { durabilityCheckers } from '../../checkers/standard-checkers.ts'
 import { HistoryRetention } from '../../checkers/streams/history-retention.ts'
 import { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation } from '../../history/observation.ts'
-import { CommittedCursor, formatZxid, TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid, TxnChronicle } from '../../history/txn-chronicle.ts'
 import type { Runner } from '../../runner.ts'
 import type { World } from '../../world.ts'
-import { CombinedHistory, describeCommit } from '../model/combined-history.ts'
+import { CombinedChronicle, describeCommit } from '../model/combined-chronicle.ts'
 import { CommitText, milestonesOf } from '../model/commit-milestones.ts'
 import { CrossGroupOrder } from './clients/cross-group-order.ts'
 import { GroupIsolation } from './clients/group-isolation.ts'
@@ -53,35 +53,35 @@ interface CheckerOptions {
 }
 
 export class PartitionCheckers {
-  readonly history: CombinedHistory = new CombinedHistory()
+  readonly chronicle: CombinedChronicle = new CombinedChronicle()
   readonly singleLog: SingleLogView
   /** Further checkers of the root group's replicas. */
   readonly root: CheckerSet = new CheckerSet((name, text) => this.#runner.violate(name, text))
   readonly #runner: Runner
   readonly #options: CheckerOptions
   readonly #watches: WatchEvents
-  readonly #isolation = new GroupIsolation(this.history)
+  readonly #isolation = new GroupIsolation(this.chronicle)
   readonly #gateways = new HeldGateways()
   readonly #toleranceByGroup = new Map<GroupId, FailureTolerance>()
 
   constructor(runner: Runner, options: CheckerOptions) {
-    const { history } = this
+    const { chronicle } = this
     const views = new SessionViews()
     this.#runner = runner
     this.#options = options
-    this.singleLog = new SingleLogView(runner, history, views)
-    this.#watches = new WatchEvents(history, views)
+    this.singleLog = new SingleLogView(runner, chronicle, views)
+    this.#watches = new WatchEvents(chronicle, views)
     runner.checkers.add([
-      new UnitOwnership(history),
+      new UnitOwnership(chronicle),
       new RisingTokens(),
       new FileRemovals(),
-      new SessionFencing(history),
+      new SessionFencing(chronicle),
       new ReplyOrder(),
-      new CrossGroupOrder(history, views),
+      new CrossGroupOrder(chronicle, views),
       this.#watches,
       ...(options.isQuiet ? [this.#isolation] : []),
       this.#gateways,
-      new GroupOutcomes(history, views),
+      new GroupOutcomes(chronicle, views),
       new ClientPromises(),
       new ZxidOrder(),
       this.singleLog,
@@ -91,9 +91,9 @@ export class PartitionCheckers {
   /** The world of one group's replicas, whose observations go to a new set of checkers. */
   createWorld(group: GroupId): World {
     const runner = this.#runner
-    const history = new TxnHistory()
-    const cursor = new CommittedCursor(history)
-    const checkers = this.#createCheckers(group, history)
+    const chronicle = new TxnChronicle()
+    const cursor = new CommittedCursor(chronicle)
+    const checkers = this.#createCheckers(group, chronicle)
     const observe = (observation: Observation): void => {
       if (runner.hasReplacedCheckers) return runner.observe(observation, checkers)
       if (observation.type === 'outage') return runner.world.observe(observation)
@@ -117,14 +117,14 @@ export class PartitionCheckers {
   /** Checks a transaction that a group has committed, and adds it to the combined history. */
   commit(group: GroupId, txn: Txn): void {
     const { world, scheduler } = this.#runner
-    const commit = this.history.describe(group, txn)
+    const commit = this.chronicle.describe(group, txn)
     const zxid = formatZxid(txn.header.zxid)
     const text = new CommitText(commit)
     scheduler.note(`group${group}`, 'commits index % (%): %', commit.index, zxid, text)
-    for (const name of milestonesOf(this.history, commit)) world.reported(`PARTITIONS ${name}`)
+    for (const name of milestonesOf(this.chronicle, commit)) world.reported(`PARTITIONS ${name}`)
     if (group === 0) this.#isolation.observeRootCommit(txn)
     world.observe({ type: 'committing', commit })
-    const problem = this.history.apply(commit)
+    const problem = this.chronicle.apply(commit)
     if (problem === undefined) this.singleLog.append(commit, txn)
     else this.#runner.violate('combined-tree', `${describeCommit(commit)} ${problem}`)
   }
@@ -139,9 +139,9 @@ export class PartitionCheckers {
     if (problem !== undefined) this.#runner.violate(this.#gateways.name, problem)
   }
 
-  #createCheckers(group: GroupId, history: TxnHistory): CheckerSet {
+  #createCheckers(group: GroupId, chronicle: TxnChronicle): CheckerSet {
     const { consensus } = this.#options
-    const tolerance = new FailureTolerance(history, () =>
+    const tolerance = new FailureTolerance(chronicle, () =>
       group === 0 ? this.#groupsWithUnits() : [],
     )
     this.#toleranceByGroup.set(group, tolerance)
@@ -151,13 +151,13 @@ export class PartitionCheckers {
       new ServerFailures(),
       new LeaderEpochs(),
       new LeaderMoves(),
-      new TotalOrder(history, consensus),
-      ...durabilityCheckers(history, consensus),
-      new StoredTransactions(history),
+      new TotalOrder(chronicle, consensus),
+      ...durabilityCheckers(chronicle, consensus),
+      new StoredTransactions(chronicle),
       new FileRemovals(),
-      new Memberships(history, consensus),
-      storedCopies(this.history, group),
-      new RecoveredState(new CommittedTree(history), false),
+      new Memberships(chronicle, consensus),
+      storedCopies(this.chronicle, group),
+      new RecoveredState(new CommittedTree(chronicle), false),
       new MultiAtomicity(),
       new HistoryRetention(),
       tolerance,
@@ -166,7 +166,7 @@ export class PartitionCheckers {
   }
 
   #groupsWithUnits(): (readonly [GroupId, FailureTolerance])[] {
-    const owners = new Set(Array.from(this.history.unitRecords.values(), ({ group }) => group))
+    const owners = new Set(Array.from(this.chronicle.unitRecords.values(), ({ group }) => group))
     return [...this.#toleranceByGroup].filter(([group]) => group !== 0 && owners.has(group))
   }
 }

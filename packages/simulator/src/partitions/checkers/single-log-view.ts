@@ -28,9 +28,9 @@ import { ChangeStreams } from '../../checkers/streams/change-streams.ts'
 import type { Operation } from '../../client/operation.ts'
 import { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
-import { TxnHistory } from '../../history/txn-history.ts'
+import { TxnChronicle } from '../../history/txn-chronicle.ts'
 import type { Runner } from '../../runner.ts'
-import type { CombinedHistory, Commit } from '../model/combined-history.ts'
+import type { CombinedChronicle, Commit } from '../model/combined-chronicle.ts'
 import { unitOf } from '../model/units.ts'
 import type { SessionViews } from './clients/session-views.ts'
 
@@ -46,9 +46,9 @@ export class SingleLogView implements Checker {
   /** Leaves out the temporary sessions that only ask about an ended one. */
   readonly #workingSessionByClient = new Map<string, SessionId>()
   readonly #runner: Runner
-  readonly #history: CombinedHistory
+  readonly #chronicle: CombinedChronicle
   readonly #views: SessionViews
-  readonly #log = new TxnHistory()
+  readonly #log = new TxnChronicle()
   readonly #tree = new CommittedTree(this.#log)
   readonly #lifetimes = new SessionLifetimes(this.#log)
   readonly #checkers: CheckerSet
@@ -59,14 +59,14 @@ export class SingleLogView implements Checker {
   /** By commit index. */
   readonly #statZxids: Zxid[] = [0]
 
-  constructor(runner: Runner, history: CombinedHistory, views: SessionViews) {
+  constructor(runner: Runner, chronicle: CombinedChronicle, views: SessionViews) {
     const violate = runner.violate.bind(runner)
     const lanes = {
       laneOf: (path: string) => unitOf(path) ?? '/',
       shownZxid: (index: number) => this.#statZxids[index]!,
     }
     this.#runner = runner
-    this.#history = history
+    this.#chronicle = chronicle
     this.#views = views
     this.#acknowledged = new CheckerSet(violate).add([new AcknowledgedWrites(this.#log)])
     this.#checkers = new CheckerSet(violate).add([
@@ -177,7 +177,7 @@ export class SingleLogView implements Checker {
     const key = `${reply.client} ${reply.zxid}`
     if (!this.#indexByCheckpoint.has(key))
       this.#indexByCheckpoint.set(key, this.#indexOf(reply.client))
-    const commit = this.#history.commitOf(reply.session, reply.xid)
+    const commit = this.#chronicle.commitOf(reply.session, reply.xid)
     if (commit !== undefined && reply.err === ErrorCode.Ok)
       this.#acknowledged.observe({ ...reply, zxid: commit.index }, this.#runner.scheduler.nowUs)
   }

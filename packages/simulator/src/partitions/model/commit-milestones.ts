@@ -2,19 +2,19 @@
 import type { UnitRecord } from '@quorate/partition/model/records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { formatSessionId } from '@quorate/protocol/txn/zxid'
-import type { CombinedHistory, Commit } from './combined-history.ts'
+import type { CombinedChronicle, Commit } from './combined-chronicle.ts'
 
 /** Call this before the history applies the commit. */
-export function milestonesOf(history: CombinedHistory, { control }: Commit): readonly string[] {
+export function milestonesOf(chronicle: CombinedChronicle, { control }: Commit): readonly string[] {
   if (control === undefined) return []
   const milestones = control.units.map(([unit, record]) =>
-    moveMilestone(history.unitRecords.get(unit), record),
+    moveMilestone(chronicle.unitRecords.get(unit), record),
   )
   for (const [session, record] of control.sessions)
-    if (record?.closingAt !== undefined && !history.closingSessions.has(session))
+    if (record?.closingAt !== undefined && !chronicle.closingSessions.has(session))
       milestones.push('stepwise closes')
   for (const [id, record] of control.groups) {
-    const before = history.groupRecords.get(id)
+    const before = chronicle.groupRecords.get(id)
     if (record === undefined) milestones.push('groups removed')
     else if (before === undefined) milestones.push('groups added')
     else if (record.hosts.length > before.hosts.length) milestones.push('replicas added')

@@ -5,7 +5,7 @@ import type { Observation } from '../../../src/history/observation.ts'
 import { appends, ends, judge, logs, type Steps, stores, write, zxidOf } from './log-histories.ts'
 
 const check = (consensus: 'raft' | 'paxos', ...steps: Steps): string =>
-  judge(consensus, (history) => new DurableMessages(history, consensus), steps)
+  judge(consensus, (chronicle) => new DurableMessages(chronicle, consensus), steps)
 
 const votesFor = (id: number): Observation => ({
   type: 'voteSent',

@@ -3,12 +3,12 @@ import { test } from 'node:test'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { EpochsOnDisk } from '../../../src/checkers/consensus/epochs-on-disk.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { judged, proposed, recovered, setBody, txnOf } from '../wrong-history.ts'
+import { judged, proposed, recovered, setBody, txnOf } from '../wrong-chronicle.ts'
 
 const epoch = 0x1_0000_0000
 
 function judge(...observations: readonly Observation[]): string | undefined {
-  return judged((history) => new EpochsOnDisk(history), observations)
+  return judged((chronicle) => new EpochsOnDisk(chronicle), observations)
 }
 
 const loads = (server: string, zxid: Zxid): Observation => ({

@@ -22,8 +22,8 @@ function reports(tolerance: number, epoch = 1): Observation {
 function verdictOn(steps: Steps, laterMs = 0): string {
   return judge(
     'raft',
-    (history) => {
-      const checker = new FailureTolerance(history)
+    (chronicle) => {
+      const checker = new FailureTolerance(chronicle)
       return {
         name: checker.name,
         observe: (it) => checker.observe(it, it === steps.at(-1) ? laterMs * 1_000 : 0),

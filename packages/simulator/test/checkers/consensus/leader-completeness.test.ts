@@ -16,7 +16,7 @@ import {
 } from './log-histories.ts'
 
 const check = (consensus: 'raft' | 'paxos', ...steps: Steps): string =>
-  judge(consensus, (history) => new LeaderCompleteness(history), steps)
+  judge(consensus, (chronicle) => new LeaderCompleteness(chronicle), steps)
 
 const accepts = (id: number): Steps[number] => stores(id, { epoch: 4, acceptedEpoch: 4 })
 

@@ -7,8 +7,8 @@ import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import { type Checker, isRead } from '../../../src/checkers/checker.ts'
 import { TotalOrder } from '../../../src/checkers/consensus/total-order.ts'
 import type { Loaded, Observation } from '../../../src/history/observation.ts'
-import { TxnHistory } from '../../../src/history/txn-history.ts'
-import { applied, proposed, recovered, setBody, txnOf } from '../wrong-history.ts'
+import { TxnChronicle } from '../../../src/history/txn-chronicle.ts'
+import { applied, proposed, recovered, setBody, txnOf } from '../wrong-chronicle.ts'
 
 export type Steps = readonly (Observation | readonly Observation[])[]
 
@@ -78,12 +78,12 @@ const start: readonly Observation[] = [1, 2, 3, 4].flatMap((id) => [
 /** The first violation that total-order or the given checker reports; empty if there is none. */
 export function judge(
   consensus: 'raft' | 'paxos',
-  create: ((history: TxnHistory) => Checker) | undefined,
+  create: ((chronicle: TxnChronicle) => Checker) | undefined,
   steps: Steps,
 ): string {
-  const history = new TxnHistory()
-  const checkers: Checker[] = [new TotalOrder(history, consensus)]
-  if (create !== undefined) checkers.push(create(history))
+  const chronicle = new TxnChronicle()
+  const checkers: Checker[] = [new TotalOrder(chronicle, consensus)]
+  if (create !== undefined) checkers.push(create(chronicle))
   for (const observation of [...start, ...steps.flat()])
     for (const checker of checkers) {
       const problem = isRead(checker, observation) ? checker.observe(observation, 0) : undefined

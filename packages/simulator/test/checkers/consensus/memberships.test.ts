@@ -17,7 +17,7 @@ import {
 } from './log-histories.ts'
 
 const check = (...steps: Steps): string =>
-  judge('paxos', (history) => new Memberships(history, 'paxos'), steps)
+  judge('paxos', (chronicle) => new Memberships(chronicle, 'paxos'), steps)
 
 test('a removed leader delivers what is in flight, but proposes nothing more', () => {
   const txns = [reconfiguration(zxidOf(1, 1), [2, 3]), write(1, 2)]

@@ -17,14 +17,15 @@ import {
   setX,
   type Subject,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
-const service: Subject = (history) => new ReadOnlyService(history)
-const readState: Subject = (_history, committed) => new ReadState(committed)
+const service: Subject = (chronicle) => new ReadOnlyService(chronicle)
+const readState: Subject = (_chronicle, committed) => new ReadState(committed)
 const isReadOnly = { ...connected(), isReadOnly: true } as Observation
 const get: Operation = { type: 'getData', path: '/x', watch: false }
-const history = [applied(txnOf(1, createBody('/x'))), isReadOnly]
-const judge = (...more: Observation[]): string | undefined => judged(service, [...history, ...more])
+const chronicle = [applied(txnOf(1, createBody('/x'))), isReadOnly]
+const judge = (...more: Observation[]): string | undefined =>
+  judged(service, [...chronicle, ...more])
 const refused = { err: ErrorCode.NotReadOnly }
 
 test('read-only-service: what is more than a read is refused', () => {
@@ -59,7 +60,7 @@ test('read-only-service: no transaction knows its sessions', () => {
 })
 
 const shows = (data: string, ...more: Observation[]): string | undefined =>
-  judged(readState, [...history, ...more, replied(1, 1 + more.length, get, { answer: { data } })])
+  judged(readState, [...chronicle, ...more, replied(1, 1 + more.length, get, { answer: { data } })])
 
 test('read-state: a read-only server shows what was committed, and anything where its log goes on', () => {
   assert.equal(shows(''), undefined)

@@ -14,11 +14,11 @@ import {
   setBody,
   type Subject,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
-const recoveredState: Subject = (_history, committed) => new RecoveredState(committed)
+const recoveredState: Subject = (_chronicle, committed) => new RecoveredState(committed)
 
-const history: readonly Txn[] = [
+const chronicle: readonly Txn[] = [
   txnOf(1, createSessionBody, 0),
   txnOf(2, createBody('/x')),
   txnOf(3, setBody('/x', 1)),
@@ -36,15 +36,15 @@ function viewOf(txns: readonly Txn[]): TreeView {
 
 function verdictOf(view: TreeView): string | undefined {
   const end: Observation = { type: 'recovered', server: 'server1', view }
-  return judged(recoveredState, [...history.map((txn) => applied(txn)), end])
+  return judged(recoveredState, [...chronicle.map((txn) => applied(txn)), end])
 }
 
 test('recovered-state: what the history makes of an empty tree is right', () => {
-  assert.equal(verdictOf(viewOf(history)), undefined)
+  assert.equal(verdictOf(viewOf(chronicle)), undefined)
 })
 
 test('recovered-state: an older state is judged by its digest', () => {
-  const older = viewOf(history.slice(0, 2))
+  const older = viewOf(chronicle.slice(0, 2))
   assert.equal(verdictOf(older), undefined)
   assert.match(verdictOf({ ...older, digest: '1:2' })!, /wrong tree at 2: its digest is 1:2/)
 })
@@ -57,8 +57,8 @@ const told = (digest: string): Observation => ({
 })
 
 test('recovered-state: a state that is not yet committed is judged once it is', () => {
-  const [first, second, third] = history.map((txn) => applied(txn))
-  const { digest } = viewOf(history)
+  const [first, second, third] = chronicle.map((txn) => applied(txn))
+  const { digest } = viewOf(chronicle)
   assert.equal(judged(recoveredState, [first, second, told(digest), third]), undefined)
   assert.match(
     judged(recoveredState, [first, second, told('1:2'), third])!,
@@ -73,17 +73,17 @@ test('recovered-state: a state that is not yet committed is judged once it is', 
 
 test('recovered-state: in the end every server that serves has the whole history', () => {
   const settled = (view: TreeView, isServing = true): Observation[] => [
-    ...history.map((txn) => applied(txn)),
+    ...chronicle.map((txn) => applied(txn)),
     { type: 'settled', server: 'server2', isServing, view },
   ]
-  const older = viewOf(history.slice(0, 2))
-  assert.equal(judged(recoveredState, settled(viewOf(history))), undefined)
+  const older = viewOf(chronicle.slice(0, 2))
+  assert.equal(judged(recoveredState, settled(viewOf(chronicle))), undefined)
   assert.match(judged(recoveredState, settled(older))!, /server2 ends with 2/)
   assert.equal(judged(recoveredState, settled(older, false)), undefined)
 })
 
 test('recovered-state: every field of every node is right, and no node is missing or too many', () => {
-  const view = viewOf(history)
+  const view = viewOf(chronicle)
   const changed = new Map(view.nodes).set('/x', { ...view.nodes.get('/x')!, version: 2 })
   assert.match(verdictOf({ ...view, nodes: changed })!, /version of \/x is 2; expected 1/)
   const fewer = new Map([...view.nodes].slice(0, 1))
@@ -93,7 +93,7 @@ test('recovered-state: every field of every node is right, and no node is missin
 })
 
 test('recovered-state: sessions and the digest are right', () => {
-  const view = viewOf(history)
+  const view = viewOf(chronicle)
   assert.match(verdictOf({ ...view, timeoutMsBySession: new Map() })!, /session 256/)
   assert.match(verdictOf({ ...view, digest: '1:2' })!, /its digest is 1:2/)
 })

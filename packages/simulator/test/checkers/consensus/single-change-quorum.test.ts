@@ -17,7 +17,7 @@ import {
 } from './log-histories.ts'
 
 const check = (...steps: Steps): string =>
-  judge('raft', (history) => new SingleChangeQuorum(history, 'raft'), steps)
+  judge('raft', (chronicle) => new SingleChangeQuorum(chronicle, 'raft'), steps)
 
 const started = [
   ...[1, 2, 3, 4].flatMap((id) => logs(id, noOp(1))),

@@ -8,7 +8,7 @@ import { CommitQuorum } from '../../../src/checkers/consensus/commit-quorum.ts'
 import { LeaderEpochs } from '../../../src/checkers/consensus/leader-epochs.ts'
 import { TotalOrder } from '../../../src/checkers/consensus/total-order.ts'
 import type { Observation, TermStarted } from '../../../src/history/observation.ts'
-import { TxnHistory } from '../../../src/history/txn-history.ts'
+import { TxnChronicle } from '../../../src/history/txn-chronicle.ts'
 import {
   applied,
   createBody,
@@ -19,12 +19,14 @@ import {
   type Subject,
   txnOf,
   verdict,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const epoch = 0x1_0000_0000
 
-function order(...history: readonly (Observation | readonly Observation[])[]): string | undefined {
-  return verdict(new TotalOrder(new TxnHistory()), history.flat())
+function order(
+  ...chronicle: readonly (Observation | readonly Observation[])[]
+): string | undefined {
+  return verdict(new TotalOrder(new TxnChronicle()), chronicle.flat())
 }
 
 const on = <O extends Observation>(server: string, observation: O): O => ({
@@ -191,8 +193,8 @@ test('total-order: a server that is alone keeps what it has delivered', () => {
   assert.match(order(alone, recovered(3))!, /no server logged/)
 })
 
-const epochs = (...history: Observation[]): string | undefined =>
-  verdict(new LeaderEpochs(), history)
+const epochs = (...chronicle: Observation[]): string | undefined =>
+  verdict(new LeaderEpochs(), chronicle)
 
 test('leader-epochs: an epoch has one leader, once', () => {
   const first = starts('a', 'leading', 1, 0)
@@ -209,7 +211,7 @@ test('leader-epochs: an epoch has one leader, once', () => {
   )
 })
 
-const commitQuorum: Subject = (history) => new CommitQuorum(history)
+const commitQuorum: Subject = (chronicle) => new CommitQuorum(chronicle)
 
 test('commit-quorum: what is committed is durable on a majority of the voters', () => {
   const text = [
@@ -322,14 +324,14 @@ const planned = (committedZxid: Zxid, kind: 'TRUNC' | 'SNAP' = 'TRUNC'): Observa
 ]
 
 test('a log is cut exactly where the leader that planned it wanted', () => {
-  const history: Observation[] = [...threeLogged, delivers('server1', epoch + 1)]
+  const chronicle: Observation[] = [...threeLogged, delivers('server1', epoch + 1)]
   const late = delivers('server1', epoch + 2)
-  assert.equal(order(history, planned(epoch + 1), late, cuts('server2', epoch + 1)), undefined)
+  assert.equal(order(chronicle, planned(epoch + 1), late, cuts('server2', epoch + 1)), undefined)
   assert.match(
-    order(history, late, planned(epoch + 2), cuts('server2', epoch + 1))!,
+    order(chronicle, late, planned(epoch + 2), cuts('server2', epoch + 1))!,
     /server2 truncates its log at 1:1, although it matches its leader's history up to 1:2/,
   )
-  assert.match(order(history, planned(epoch + 1), cuts('server2', epoch + 2))!, /up to 1:1/)
+  assert.match(order(chronicle, planned(epoch + 1), cuts('server2', epoch + 2))!, /up to 1:1/)
 })
 
 const restarts = (zxid: Zxid): Observation[] => [ends('server2'), loads('server2', zxid)]
@@ -342,7 +344,7 @@ const replaces = (zxid: Zxid): Observation => ({
 })
 
 test('total-order: a state that replaces another has all that its leader had committed when it planned that', () => {
-  const history: Observation[] = [
+  const chronicle: Observation[] = [
     ...threeLogged,
     syncs('server2', epoch + 3),
     delivers('server1', epoch + 1),
@@ -351,16 +353,19 @@ test('total-order: a state that replaces another has all that its leader had com
     delivers('server1', epoch + 3),
   ]
   // A start finishes what a crash has interrupted: that excuses this state, and only once.
-  assert.equal(order(history, restarts(epoch + 2)), undefined)
-  assert.match(order(history, restarts(epoch + 1))!, /loads 1:1 after making/)
-  assert.match(order(history, restarts(epoch + 3), restarts(epoch + 2))!, /loads 1:2 after making/)
-  assert.equal(order(history, replaces(epoch + 2)), undefined)
-  assert.match(order(history, replaces(epoch + 1))!, /loads 1:1 after making the committed 1:3/)
-  assert.match(order(history, loads('server2', epoch + 2))!, /loads 1:2 after making the/)
+  assert.equal(order(chronicle, restarts(epoch + 2)), undefined)
+  assert.match(order(chronicle, restarts(epoch + 1))!, /loads 1:1 after making/)
+  assert.match(
+    order(chronicle, restarts(epoch + 3), restarts(epoch + 2))!,
+    /loads 1:2 after making/,
+  )
+  assert.equal(order(chronicle, replaces(epoch + 2)), undefined)
+  assert.match(order(chronicle, replaces(epoch + 1))!, /loads 1:1 after making the committed 1:3/)
+  assert.match(order(chronicle, loads('server2', epoch + 2))!, /loads 1:2 after making the/)
 })
 
 test('total-order: a server that crashes while it cuts its log comes back with it cut, or not, or in part', () => {
-  const history: Observation[] = [
+  const chronicle: Observation[] = [
     ...threeLogged,
     syncs('server2', epoch + 3),
     delivers('server1', epoch + 1),
@@ -369,9 +374,9 @@ test('total-order: a server that crashes while it cuts its log comes back with i
     ends('server2'),
   ].flat()
   for (const left of [1, 2, 3])
-    assert.equal(order(history, loads('server2', epoch + left)), undefined)
+    assert.equal(order(chronicle, loads('server2', epoch + left)), undefined)
   const held = { ...loads('server2', epoch + 1), cause: 'held' } as Observation
-  const heldBefore = [...history, delivers('server1', epoch + 3), held, ends('server2')].flat()
+  const heldBefore = [...chronicle, delivers('server1', epoch + 3), held, ends('server2')].flat()
   assert.equal(order(heldBefore, loads('server2', epoch + 1)), undefined)
-  assert.match(order(history, loads('server2', 0))!, /server2 truncates its log at 0, although/)
+  assert.match(order(chronicle, loads('server2', 0))!, /server2 truncates its log at 0, although/)
 })

@@ -4,9 +4,9 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { BarrierPassages } from '../../../src/checkers/recipes/barrier-passages.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { applied, createBody, judged, type Subject, txnOf } from '../wrong-history.ts'
+import { applied, createBody, judged, type Subject, txnOf } from '../wrong-chronicle.ts'
 
-const passages: Subject = (_history, committed) => new BarrierPassages(committed, { root: '/d' })
+const passages: Subject = (_chronicle, committed) => new BarrierPassages(committed, { root: '/d' })
 
 const client = 'member1'
 const one = 1n as SessionId
@@ -28,8 +28,8 @@ const left: Observation = { type: 'barrierLeft', client, path, session: one, fro
 
 test('barrier-passages: nobody passes a barrier that stood all the time', () => {
   const up = [create(1, '/x'), create(2, barrier), create(3, '/y')]
-  const history = [...up, remove(4, barrier)]
-  assert.equal(judged(passages, [...history, told(false, 3)]), undefined)
+  const chronicle = [...up, remove(4, barrier)]
+  assert.equal(judged(passages, [...chronicle, told(false, 3)]), undefined)
   assert.equal(judged(passages, [...up, told(false, 1)]), undefined)
   assert.match(
     judged(passages, [...up, told(false, 2)])!,
@@ -37,7 +37,7 @@ test('barrier-passages: nobody passes a barrier that stood all the time', () => 
   )
   assert.equal(judged(passages, [...up, told(true, 1)]), undefined)
   assert.match(
-    judged(passages, [...history, told(true, 4)])!,
+    judged(passages, [...chronicle, told(true, 4)])!,
     /is set, but that was never true between 4 and 4/,
   )
 })

@@ -6,23 +6,23 @@ import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { ConfigVersions } from '../../../src/checkers/recipes/config-versions.ts'
 import { type Setting, settingText } from '../../../src/client/jobs/config-job.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { applied, createBody, judged, setBody, type Subject, txnOf } from '../wrong-history.ts'
+import { applied, createBody, judged, setBody, type Subject, txnOf } from '../wrong-chronicle.ts'
 
 const path = '/c'
 const client = 'member1'
 const setting = (id: string, after: string | null = null): Setting => ({ id, after })
 const first = settingText(setting('first'))
-const versions: Subject = (_history, committed) => new ConfigVersions(committed, { path, first })
+const versions: Subject = (_chronicle, committed) => new ConfigVersions(committed, { path, first })
 
 const bytesOf = (text: string): Uint8Array<ArrayBuffer> => Uint8Array.from(utf8Encode(text))
 const createWith = (at: string, text: string): TxnBody =>
   ({ ...createBody(at), data: bytesOf(text) }) as TxnBody
 
 /** The transaction that writes a version, and its part of the history. */
-function version(number: number, text: string, inHistory = text): TxnBody {
+function version(number: number, text: string, inChronicle = text): TxnBody {
   const write = number === 0 ? createWith(path, text) : setBody(path, number, bytesOf(text))
   const name = `${path}/history/${String(number).padStart(10, '0')}`
-  return { type: OpCode.multi, txns: [write, createWith(name, inHistory)] }
+  return { type: OpCode.multi, txns: [write, createWith(name, inChronicle)] }
 }
 
 /** Versions 0, 1 and on are transactions 1, 2 and on. */
@@ -72,17 +72,17 @@ test('config-versions: a write has the version that the recipe says', () => {
 })
 
 test('config-versions: what is seen was committed, and comes after what was seen', () => {
-  const history = written(a, b)
+  const chronicle = written(a, b)
   const right = [seen(setting('first')), seen(a), seen(b), seen(b)]
-  assert.equal(judged(versions, [...history, ...right]), undefined)
-  const early = [...history.slice(0, 1), seen(b)]
+  assert.equal(judged(versions, [...chronicle, ...right]), undefined)
+  const early = [...chronicle.slice(0, 1), seen(b)]
   assert.match(judged(versions, early)!, /had not held yet/)
-  assert.match(judged(versions, [...history, seen(setting('z'))])!, /had not held yet/)
-  assert.match(judged(versions, [...history, seen(b, { version: 0 })])!, /but it is version 1/)
+  assert.match(judged(versions, [...chronicle, seen(setting('z'))])!, /had not held yet/)
+  assert.match(judged(versions, [...chronicle, seen(b, { version: 0 })])!, /but it is version 1/)
   const back = [seen(b), seen(a)]
-  assert.match(judged(versions, [...history, ...back])!, /sees version 0 of .* after version 1/)
+  assert.match(judged(versions, [...chronicle, ...back])!, /sees version 0 of .* after version 1/)
   const past = [seen(b), seen(a, { isPresent: false })]
-  assert.equal(judged(versions, [...history, ...past]), undefined)
+  assert.equal(judged(versions, [...chronicle, ...past]), undefined)
 })
 
 test('config-versions: in the end everybody has the last version, if it is valid', () => {

@@ -14,9 +14,9 @@ import {
   session,
   type Subject,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
-const keptNodes: Subject = (_history, committed) => new KeptNodes(committed)
+const keptNodes: Subject = (_chronicle, committed) => new KeptNodes(committed)
 
 const client = 'member1'
 const path = '/kept'

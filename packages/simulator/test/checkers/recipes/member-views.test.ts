@@ -5,9 +5,9 @@ import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { MemberViews } from '../../../src/checkers/recipes/member-views.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { applied, createBody, judged, setBody, type Subject, txnOf } from '../wrong-history.ts'
+import { applied, createBody, judged, setBody, type Subject, txnOf } from '../wrong-chronicle.ts'
 
-const memberViews: Subject = (_history, committed) => new MemberViews(committed, { root: '/g' })
+const memberViews: Subject = (_chronicle, committed) => new MemberViews(committed, { root: '/g' })
 
 const client = 'member1'
 const parent = '/g'
@@ -41,40 +41,40 @@ function rested(members: Readonly<Record<string, string>>): Observation {
 }
 
 test('member-views: each member is seen as it was at some time', () => {
-  const history = txns(create('a', '1'), set('a', '2'), create('b', '1'))
+  const chronicle = txns(create('a', '1'), set('a', '2'), create('b', '1'))
   for (const members of [{}, { a: '1' }, { a: '2', b: '1' }])
-    assert.equal(judged(memberViews, [...history, looked(members)]), undefined)
-  assert.match(judged(memberViews, [...history, looked({ a: '3' })])!, /sees 3 in \/g\/a/)
-  assert.match(judged(memberViews, [...history, looked({ c: '1' })])!, /sees 1 in \/g\/c/)
-  const early = [...history.slice(0, 3), looked({ b: '1' }), ...history.slice(3)]
+    assert.equal(judged(memberViews, [...chronicle, looked(members)]), undefined)
+  assert.match(judged(memberViews, [...chronicle, looked({ a: '3' })])!, /sees 3 in \/g\/a/)
+  assert.match(judged(memberViews, [...chronicle, looked({ c: '1' })])!, /sees 1 in \/g\/c/)
+  const early = [...chronicle.slice(0, 3), looked({ b: '1' }), ...chronicle.slice(3)]
   assert.match(judged(memberViews, early)!, /sees 1 in \/g\/b/)
 })
 
 test('member-views: nobody sees again what came before what was seen', () => {
-  const history = txns(create('a', '1'), set('a', '2'), remove('a'))
+  const chronicle = txns(create('a', '1'), set('a', '2'), remove('a'))
   const right = [looked({ a: '1' }), looked({ a: '2' }), looked({})]
-  assert.equal(judged(memberViews, [...history, ...right]), undefined)
+  assert.equal(judged(memberViews, [...chronicle, ...right]), undefined)
   const back = [looked({ a: '2' }), looked({ a: '1' })]
-  assert.match(judged(memberViews, [...history, ...back])!, /older than one already seen/)
+  assert.match(judged(memberViews, [...chronicle, ...back])!, /older than one already seen/)
   const anew = [looked({ a: '2' }), { type: 'memberEnded', client } as const]
-  assert.equal(judged(memberViews, [...history, ...anew, looked({ a: '1' })]), undefined)
+  assert.equal(judged(memberViews, [...chronicle, ...anew, looked({ a: '1' })]), undefined)
 })
 
 test('member-views: an answer is no older than its question', () => {
-  const history = txns(create('a', '1'), remove('a'))
-  assert.equal(judged(memberViews, [...history, asked, looked({}, true)]), undefined)
-  const late = [...history, asked, looked({ a: '1' }, true)]
+  const chronicle = txns(create('a', '1'), remove('a'))
+  assert.equal(judged(memberViews, [...chronicle, asked, looked({}, true)]), undefined)
+  const late = [...chronicle, asked, looked({ a: '1' }, true)]
   assert.match(judged(memberViews, late)!, /sees 1 in \/g\/a/)
   const missed = [...txns(create('a', '1')), asked, looked({}, true)]
   assert.match(judged(memberViews, missed)!, /sees nothing in \/g\/a/)
 })
 
 test('member-views: in the end everybody sees what is there', () => {
-  const history = txns(create('a', '1'), create('b', '2'), remove('b'))
-  assert.equal(judged(memberViews, [...history, rested({ a: '1' })]), undefined)
-  assert.match(judged(memberViews, [...history, rested({})])!, /does not see \/g\/a at the end/)
-  assert.match(judged(memberViews, [...history, rested({ a: '0' })])!, /sees 0 in \/g\/a/)
-  const gone = [...history, rested({ a: '1', b: '2' })]
+  const chronicle = txns(create('a', '1'), create('b', '2'), remove('b'))
+  assert.equal(judged(memberViews, [...chronicle, rested({ a: '1' })]), undefined)
+  assert.match(judged(memberViews, [...chronicle, rested({})])!, /does not see \/g\/a at the end/)
+  assert.match(judged(memberViews, [...chronicle, rested({ a: '0' })])!, /sees 0 in \/g\/a/)
+  const gone = [...chronicle, rested({ a: '1', b: '2' })]
   assert.match(judged(memberViews, gone)!, /sees \/g\/b at the end, but it does not exist/)
 })
 
@@ -85,8 +85,8 @@ function lookedAt(...members: readonly string[]): Observation {
 }
 
 test('member-views: members that are told by their values alone are found in the history', () => {
-  const history = txns(create('x1', 'a'), create('x2', 'b'), remove('x2'))
-  assert.equal(judged(memberViews, [...history, lookedAt('a', 'b'), lookedAt('a')]), undefined)
-  assert.match(judged(memberViews, [...history, asked, lookedAt('a', 'b')])!, /sees b in \/g\/x2/)
-  assert.match(judged(memberViews, [...history, lookedAt('a', 'c')])!, /sees c in \/g\/c/)
+  const chronicle = txns(create('x1', 'a'), create('x2', 'b'), remove('x2'))
+  assert.equal(judged(memberViews, [...chronicle, lookedAt('a', 'b'), lookedAt('a')]), undefined)
+  assert.match(judged(memberViews, [...chronicle, asked, lookedAt('a', 'b')])!, /sees b in \/g\/x2/)
+  assert.match(judged(memberViews, [...chronicle, lookedAt('a', 'c')])!, /sees c in \/g\/c/)
 })

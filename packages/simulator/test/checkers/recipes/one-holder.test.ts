@@ -5,7 +5,7 @@ import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { OneHolder } from '../../../src/checkers/recipes/one-holder.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { applied, createBody, createSessionBody, judged, txnOf } from '../wrong-history.ts'
+import { applied, createBody, createSessionBody, judged, txnOf } from '../wrong-chronicle.ts'
 
 const path = '/lock'
 const begin = txnOf(1, createSessionBody, 0)
@@ -32,8 +32,8 @@ function deletionBy(clientId: SessionId): Observation {
 }
 
 function problemOf(...observations: Observation[]): string | undefined {
-  const history = [applied(begin), applied(creation), ...observations]
-  return judged((_history, committed) => new OneHolder(committed), history)
+  const chronicle = [applied(begin), applied(creation), ...observations]
+  return judged((_chronicle, committed) => new OneHolder(committed), chronicle)
 }
 
 test('one-holder: a holder gives up before its expiry commits', () => {
@@ -70,12 +70,12 @@ test('one-holder: a step ends before the node is deleted, unless another client 
 })
 
 test('one-holder: a holder is judged by its newest node, not by that of an abandoned attempt', () => {
-  const history = [
+  const chronicle = [
     applied(txnOf(3, { ...createBody('/lock2'), ephemeral: true } as TxnBody)),
     applied(txnOf(4, { type: OpCode.delete, path })),
     holding(true),
   ]
-  assert.equal(problemOf(...history), undefined)
+  assert.equal(problemOf(...chronicle), undefined)
   const deletion = applied(txnOf(5, { type: OpCode.delete, path: '/lock2' }))
-  assert.match(problemOf(...history, deletion)!, /holds \/lock2, although it has deleted/)
+  assert.match(problemOf(...chronicle, deletion)!, /holds \/lock2, although it has deleted/)
 })

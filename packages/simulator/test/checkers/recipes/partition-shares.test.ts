@@ -11,9 +11,9 @@ import {
   judged,
   type Subject,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
-const shares: Subject = (_history, committed) =>
+const shares: Subject = (_chronicle, committed) =>
   new PartitionShares(committed, { path: '/p', items: ['x', 'y'] })
 
 const one = 1n as SessionId
@@ -45,10 +45,10 @@ function rested(client: string, items: readonly string[] | undefined): Observati
 const ended: Observation = { type: 'ended' }
 
 test('partition-shares: who is given an item is first in the line for its lock', () => {
-  const history = lines(['x', one], ['x', two])
-  assert.equal(judged(shares, [...history, taken('a', one, 'x', 4)]), undefined)
-  assert.match(judged(shares, [...history, taken('b', two, 'x', 4)])!, /without being first/)
-  assert.match(judged(shares, [...history, taken('a', one, 'y', 4)])!, /without being first/)
+  const chronicle = lines(['x', one], ['x', two])
+  assert.equal(judged(shares, [...chronicle, taken('a', one, 'x', 4)]), undefined)
+  assert.match(judged(shares, [...chronicle, taken('b', two, 'x', 4)])!, /without being first/)
+  assert.match(judged(shares, [...chronicle, taken('a', one, 'y', 4)])!, /without being first/)
 })
 
 test('partition-shares: nobody is given what another one has not given back', () => {

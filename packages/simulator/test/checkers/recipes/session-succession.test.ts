@@ -14,7 +14,7 @@ import {
   invoked,
   judged,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const path = '/node'
 const first = connected() as Connected
@@ -36,7 +36,7 @@ function writeBy(session: SessionId, body: TxnBody): Observation {
 
 function problemOf(...observations: Observation[]): string | undefined {
   return judged(
-    (_history, committed) => new SessionSuccession(committed),
+    (_chronicle, committed) => new SessionSuccession(committed),
     [
       first,
       { ...first, session: renewed },

@@ -4,13 +4,13 @@ import { SharedData } from '../../../src/checkers/recipes/shared-data.ts'
 import { CommittedTree } from '../../../src/history/committed-tree.ts'
 import type { Observation } from '../../../src/history/observation.ts'
 import type { NodeView } from '../../../src/history/tree-view.ts'
-import { TxnHistory } from '../../../src/history/txn-history.ts'
+import { TxnChronicle } from '../../../src/history/txn-chronicle.ts'
 
 const queue = '/q'
 const client = 'c'
 
 function judged(observations: readonly Observation[]): string | undefined {
-  const checker = new SharedData(new CommittedTree(new TxnHistory()))
+  const checker = new SharedData(new CommittedTree(new TxnChronicle()))
   for (const observation of observations) {
     const problem = checker.observe(observation)
     if (problem !== undefined) return problem
@@ -52,13 +52,18 @@ function settled(dataByPath: Readonly<Record<string, string>>): Observation {
 
 describe('shared-data', () => {
   it('is content with items that were taken or wait', () => {
-    const history = [...put('a'), ...put('b'), ...taken('a'), settled({ '/q/qn-0000000001': 'b' })]
-    assert.equal(judged(history), undefined)
+    const chronicle = [
+      ...put('a'),
+      ...put('b'),
+      ...taken('a'),
+      settled({ '/q/qn-0000000001': 'b' }),
+    ]
+    assert.equal(judged(chronicle), undefined)
   })
 
   it('finds an item that was taken twice', () => {
-    const history = [...put('a'), ...taken('a'), ...taken('a')]
-    assert.match(judged(history) ?? '', /a was taken by c and by c/)
+    const chronicle = [...put('a'), ...taken('a'), ...taken('a')]
+    assert.match(judged(chronicle) ?? '', /a was taken by c and by c/)
     assert.equal(judged([...put('a'), ...taken('a'), ...taken('a', false)]), undefined)
   })
 
@@ -80,8 +85,8 @@ describe('shared-data', () => {
   })
 
   it('finds an item that waits though it was taken', () => {
-    const history = [...put('a'), ...taken('a'), settled({ '/q/qn-0000000000': 'a' })]
-    assert.match(judged(history) ?? '', /a is still in \/q but was taken/)
+    const chronicle = [...put('a'), ...taken('a'), settled({ '/q/qn-0000000000': 'a' })]
+    assert.match(judged(chronicle) ?? '', /a is still in \/q but was taken/)
   })
 
   it('finds increments that are lost or doubled', () => {

@@ -4,9 +4,9 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { SingleFirings } from '../../../src/checkers/recipes/single-firings.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { applied, createBody, judged, type Subject, txnOf } from '../wrong-history.ts'
+import { applied, createBody, judged, type Subject, txnOf } from '../wrong-chronicle.ts'
 
-const subject: Subject = (history) => new SingleFirings(history, { path: '/job' })
+const subject: Subject = (chronicle) => new SingleFirings(chronicle, { path: '/job' })
 
 const path = '/job/firings'
 const created = [applied(txnOf(1, createBody('/job'))), applied(txnOf(2, createBody(path)))]

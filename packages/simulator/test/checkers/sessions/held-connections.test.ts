@@ -5,7 +5,7 @@ import { HeldConnections } from '../../../src/checkers/sessions/held-connections
 import { NeedlessReloads } from '../../../src/checkers/sessions/needless-reloads.ts'
 import type { TreeView } from '../../../src/history/tree-view.ts'
 import type { Observation, Released } from '../../../src/history/observation.ts'
-import { TxnHistory } from '../../../src/history/txn-history.ts'
+import { TxnChronicle } from '../../../src/history/txn-chronicle.ts'
 import {
   applied,
   createSessionBody,
@@ -15,7 +15,7 @@ import {
   seconds,
   session,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const server = 'server1'
 const moment = { server, connection: 1 }
@@ -44,8 +44,8 @@ function released(reason: Released['reason']): Observation {
 
 /** The verdict on a follower that has just heard from its leader. It may hold its connection for 1.5 s. */
 function after(...events: readonly Observation[]): string | undefined {
-  const history = [created, follows(1), attached, heard, ...events]
-  return judged((txns) => new HeldConnections(txns), history)
+  const chronicle = [created, follows(1), attached, heard, ...events]
+  return judged((txns) => new HeldConnections(txns), chronicle)
 }
 
 test('held-connections: a server sends nothing while it has no term', () => {
@@ -135,14 +135,14 @@ test('held-connections: the reason for a release is true', () => {
 /** The verdict on a leader that last heard its learner 2 s ago, and whose term ended 1 s ago. */
 function verdictWith(weight: number): string | undefined {
   const text = `server.1=a,server.2=b,group.1=1:2,weight.1=${weight}`
-  const history: Observation[] = [
+  const chronicle: Observation[] = [
     { type: 'membershipChanged', server, text },
     { type: 'termStarted', server, role: 'leading', epoch: 1, lastZxid: 1 },
     attached,
     { type: 'peerHeard', server, connection: 9, from: 'learners' },
   ]
   const later = [...seconds(1), ended, ...seconds(1), ticked]
-  return judged((txns) => new HeldConnections(txns), [created, ...history, ...later])
+  return judged((txns) => new HeldConnections(txns), [created, ...chronicle, ...later])
 }
 
 test('a leader that is a quorum by its weight is in contact until its term ends', () => {
@@ -153,7 +153,7 @@ test('a leader that is a quorum by its weight is in contact until its term ends'
 test('held-connections: a leader need not count the bytes that it reads as its term ends', () => {
   const leads: Observation = { type: 'termStarted', server, role: 'leading', epoch: 1, lastZxid: 1 }
   const learner: Observation = { type: 'peerHeard', server, connection: 9, from: 'learners' }
-  const checker = new HeldConnections(new TxnHistory())
+  const checker = new HeldConnections(new TxnChronicle())
   const verdictAfter = (pauseUs: number): string | undefined => {
     checker.observe({ type: 'serverEnded', server, losesPower: true, losesDisk: false }, 0)
     for (const event of [leads, attached, learner]) checker.observe(event, 0)

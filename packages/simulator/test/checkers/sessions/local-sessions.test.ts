@@ -9,7 +9,7 @@ import {
   proposed,
   session,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const arrived: Observation = { type: 'arrived', isFromDialler: true, connection: 1 }
 const expired: Observation = { type: 'sessionExpired', server: 'server1', session }
@@ -17,10 +17,10 @@ const kept: Observation = { type: 'localSessions', server: 'server1', sessions: 
 const everybodys = proposed(txnOf(1, createSessionBody, 0))
 
 /** What is said of the last of these observations, each with its ms. */
-function saidOf(...history: readonly (readonly [number, Observation])[]): string | undefined {
+function saidOf(...chronicle: readonly (readonly [number, Observation])[]): string | undefined {
   const checker = new LocalSessions()
   let said: string | undefined
-  for (const [atMs, observation] of history) {
+  for (const [atMs, observation] of chronicle) {
     assert.equal(said, undefined)
     said = checker.observe(observation, atMs * 1_000)
   }

@@ -11,7 +11,7 @@ import {
   proposed,
   seconds,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const at = { server: 'server1', connection: 1 }
 const sent: Observation = { type: 'serverSent', ...at }
@@ -21,7 +21,7 @@ function expiryAfter(before: Observation[], after: Observation[] = []) {
   const begin = txnOf(1, createSessionBody, 0)
   const end = txnOf(2, { type: OpCode.closeSession, paths2Delete: [] }, 0)
   return judged(
-    (history) => new LockWarnings(history),
+    (chronicle) => new LockWarnings(chronicle),
     [
       { type: 'accepted', client: 'client1', ...at },
       proposed(begin),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { NeedlessLosses } from '../../../src/checkers/sessions/needless-losses.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { applied, createSessionBody, txnOf } from '../wrong-history.ts'
+import { applied, createSessionBody, txnOf } from '../wrong-chronicle.ts'
 
 const begin = txnOf(1, createSessionBody, 0)
 const session = begin.header.clientId

@@ -17,7 +17,7 @@ import {
   setBody,
   setX,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const other = 0x200n as SessionId
 const created = txnOf(1, createSessionBody, 0)
@@ -31,7 +31,7 @@ function idle(length: number, connections = [1]): Observation[] {
 
 function judge(...observations: Observation[]) {
   const begun = [{ ...newLeader, lastZxid: 0 }, proposed(created), applied(created), stalled]
-  return judged((history) => new NeedlessWaits(history), [...begun, ...observations])
+  return judged((chronicle) => new NeedlessWaits(chronicle), [...begun, ...observations])
 }
 
 test('needless-waits: a handshake may take some round trips, but not wait for another’s write', () => {

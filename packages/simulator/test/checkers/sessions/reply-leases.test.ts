@@ -14,7 +14,7 @@ import {
   replied,
   seconds,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const end = txnOf(2, { type: OpCode.closeSession, paths2Delete: [] }, 0)
 const expiry = [proposed(end), applied(end)]
@@ -23,7 +23,7 @@ const reply = replied(1, 1, ping)
 
 function problemOf(...observations: Observation[]): string | undefined {
   const begin = [applied(txnOf(1, createSessionBody, 0)), connected()]
-  return judged((history) => new ReplyLeases(history), [...begin, ...observations])
+  return judged((chronicle) => new ReplyLeases(chronicle), [...begin, ...observations])
 }
 
 test('reply-leases: a reply promises two thirds of the timeout from the sending of its request', () => {

@@ -5,7 +5,7 @@ import type { Txn } from '@quorate/protocol/txn/txn-records'
 import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { SessionMoves } from '../../../src/checkers/sessions/session-moves.ts'
 import type { Observation, TermStarted } from '../../../src/history/observation.ts'
-import { TxnHistory } from '../../../src/history/txn-history.ts'
+import { TxnChronicle } from '../../../src/history/txn-chronicle.ts'
 import {
   client,
   connected,
@@ -18,7 +18,7 @@ import {
   setX,
   txnOf,
   verdict,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const leads: TermStarted = {
   type: 'termStarted',
@@ -37,11 +37,11 @@ const election: readonly Observation[] = [leads, follows].map((term) => ({ ...te
 
 /** What is said when the transaction that follows these observations is committed. */
 function outcome(before: readonly Observation[], txn: Txn): string | undefined {
-  const history = new TxnHistory()
-  const checker = new SessionMoves(history)
+  const chronicle = new TxnChronicle()
+  const checker = new SessionMoves(chronicle)
   for (const observation of [leads, follows, connected(), asked, ...before, proposed(txn)])
     assert.equal(checker.observe(observation, 0), undefined, 'it is not yet committed')
-  history.commit(history.add(history.root, txn, undefined))
+  chronicle.commit(chronicle.add(chronicle.root, txn, undefined))
   return checker.observe(leads, 0)
 }
 
@@ -82,7 +82,7 @@ test('session-moves: a connection is not resumed after its client has synced on 
   const move = [leads, follows, connected(), created, movedElsewhere, ...election]
   const resumed: Observation = { type: 'resumed', server: 'server1', connection: 1 }
   const after = (...events: readonly Observation[]): string | undefined =>
-    verdict(new SessionMoves(new TxnHistory()), [...move, ...events, resumed])
+    verdict(new SessionMoves(new TxnChronicle()), [...move, ...events, resumed])
   const [earlier, current] = [1, 2].map((epoch) =>
     replied(8, makeZxid(epoch, 5), sync, { connection: 2 }),
   )
@@ -93,10 +93,10 @@ test('session-moves: a connection is not resumed after its client has synced on 
 
 /** The verdict on a sync whose reply arrives after a write of the old connection was committed as 2. */
 function afterSyncAt(zxid: number): string | undefined {
-  const history = new TxnHistory()
-  const checker = new SessionMoves(history)
+  const chronicle = new TxnChronicle()
+  const checker = new SessionMoves(chronicle)
   verdict(checker, [leads, follows, connected(), invoked(7, setX), created, movedElsewhere])
-  history.commit(history.add(history.root, txnOf(2, createBody('/x'), 7), undefined))
+  chronicle.commit(chronicle.add(chronicle.root, txnOf(2, createBody('/x'), 7), undefined))
   return checker.observe(replied(8, zxid, sync, { connection: 2 }), 0)
 }
 
@@ -110,7 +110,7 @@ test('session-moves: a session is not taken from the connection that its client 
   const taken: Observation = { type: 'dropped', ...moment, code: 'SESSION_MOVED' }
   const visits = [connected(0), connected(1)]
   const after = (...events: readonly Observation[]): string | undefined =>
-    verdict(new SessionMoves(new TxnHistory()), [leads, follows, ...visits, ...events, taken])
+    verdict(new SessionMoves(new TxnChronicle()), [leads, follows, ...visits, ...events, taken])
   assert.match(after()!, /server1 closes n1 .* but client1 uses that connection/)
   assert.match(after(replied(1, 1, sync), ...election)!, /client1 uses that connection/)
   assert.equal(after(...election), undefined, 'the new leader cannot know of the connection')
@@ -118,16 +118,16 @@ test('session-moves: a session is not taken from the connection that its client 
   const handshake = { server: 'server2', client: 'client1', connection: 9 }
   assert.equal(after({ type: 'accepted', ...handshake }), undefined)
   const released: Observation = { type: 'released', ...moment, reason: 'moved' }
-  const alone = verdict(new SessionMoves(new TxnHistory()), [leads, connected(), released])
+  const alone = verdict(new SessionMoves(new TxnChronicle()), [leads, connected(), released])
   assert.match(alone!, /client1 uses that connection/)
 })
 
 test('session-moves: a session that is long over is given to nobody', () => {
-  const history = new TxnHistory()
-  const checker = new SessionMoves(history)
+  const chronicle = new TxnChronicle()
+  const checker = new SessionMoves(chronicle)
   checker.observe(connected(), 0)
   const end = txnOf(1, { type: OpCode.closeSession, paths2Delete: [] }, 0)
-  history.commit(history.add(history.root, end, undefined))
+  chronicle.commit(chronicle.add(chronicle.root, end, undefined))
   checker.observe(leads, 1_000)
   assert.equal(checker.observe(connected(), 2_000_000), undefined)
   assert.match(checker.observe(connected(), 4_000_000)!, new RegExp(`session ${session}`))

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { SessionRefusals } from '../../../src/checkers/sessions/session-refusals.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { connected, proposed, session, txnOf, verdict } from '../wrong-history.ts'
+import { connected, proposed, session, txnOf, verdict } from '../wrong-chronicle.ts'
 
 const begun = [proposed(txnOf(1, { type: OpCode.createSession, timeOut: 1_000 }, 0)), connected()]
 const refused: Observation = { type: 'refused', client: 'client1', session, isReadOnly: false }

@@ -16,7 +16,7 @@ import {
   setBody,
   statOf,
   txnOf,
-} from '../wrong-history.ts'
+} from '../wrong-chronicle.ts'
 
 const client = 'client1'
 const privateAcl = [{ perms: Perms.write, id: { scheme: 'world', id: 'anyone' } }]

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { HistoryRetention } from '../../../src/checkers/streams/history-retention.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { newLeader, seconds, verdict } from '../wrong-history.ts'
+import { newLeader, seconds, verdict } from '../wrong-chronicle.ts'
 
 const server = 'server2'
 const snapshot: Observation = { type: 'synchronised', server, by: 'server1', kind: 'SNAP' }

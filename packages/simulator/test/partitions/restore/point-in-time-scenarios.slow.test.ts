@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { listLogs } from '@quorate/log/disk/data-directories'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { Preparer } from '../../../../tree/src/prepare/preparer.ts'
-import type { Commit } from '../../../src/partitions/model/combined-history.ts'
+import type { Commit } from '../../../src/partitions/model/combined-chronicle.ts'
 import { create } from '../../../src/partitions/workload/areas.ts'
 import type { Recording } from './recording.ts'
 import { a, b, backUpInMoves, moveAround, record, replaceGroup } from './scripts.ts'
@@ -53,7 +53,7 @@ test('the logs of a removed group are needed only until its units have left', as
   const recording = await record(alone, replaceGroup)
   const [{ path: backup }] = recording.backups
   const [before, after] = ['before', 'after'].map(
-    (name) => recording.bed.history.tree.nodes.get(`${a}/${name}`)!.ctime,
+    (name) => recording.bed.chronicle.tree.nodes.get(`${a}/${name}`)!.ctime,
   )
   await recording.check({ backup, toTimeMs: before })
   remove(recording, /groups\/1\//)
@@ -75,7 +75,7 @@ test('a log that lacks a file, or ends too early, is refused with its group', as
   })
   const { disk } = recording
   const [{ path: backup }] = recording.backups
-  const toTimeMs = recording.bed.history.tree.nodes.get(`${b}/7`)!.ctime
+  const toTimeMs = recording.bed.chronicle.tree.nodes.get(`${b}/7`)!.ctime
   const logs = disk.paths.filter((path) => path.includes('groups/2/version-2/log.'))
   assert.ok(logs.length >= 3)
   for (const path of logs) {
@@ -137,7 +137,7 @@ for (const moved of [a, b])
       })
       const deletion = { type: 'delete', path: paths[0], version: -1 } as const
       void owner.ask({ type: 'multi', operations: [deletion, deletion] })
-      await bed.until(() => bed.history.tree.ephemeralsOf(owner.session!)[0])
+      await bed.until(() => bed.chronicle.tree.ephemeralsOf(owner.session!)[0])
       await bed.move(moved, 0)
     })
     await recording.check({ backup: recording.backups[0].path })

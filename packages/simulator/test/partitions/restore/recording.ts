@@ -10,7 +10,7 @@ import { type PartitionedReplay, PointInTime } from '@quorate/partition/restore/
 import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
 import { type NodeView, viewTree } from '../../../src/history/tree-view.ts'
 import type { PartitionBed } from '../../../src/partitions/bed/partition-bed.ts'
-import type { Commit } from '../../../src/partitions/model/combined-history.ts'
+import type { Commit } from '../../../src/partitions/model/combined-chronicle.ts'
 import { unitOf } from '../../../src/partitions/model/units.ts'
 
 /** Lists subdirectories too. */
@@ -44,9 +44,9 @@ export class Recording {
   readonly bed: PartitionBed
 
   constructor(bed: PartitionBed) {
-    const { history } = bed
-    const apply = history.apply.bind(history)
-    history.apply = (commit) => (this.commits.push(commit), apply(commit))
+    const { chronicle } = bed
+    const apply = chronicle.apply.bind(chronicle)
+    chronicle.apply = (commit) => (this.commits.push(commit), apply(commit))
     this.bed = bed
   }
 
@@ -104,7 +104,7 @@ export class Recording {
   async check(request: Request, skewMs = 0): Promise<Restored> {
     const restored = await this.restore(request)
     const { toTimeMs = Infinity } = request
-    const { tree } = this.bed.history
+    const { tree } = this.bed.chronicle
     const paths = [...new Set([...tree.everyPath(), ...restored.nodes.keys()])]
     for (const unit of new Set(paths.map(unitOf))) {
       const isInUnit = (path: string): boolean => unitOf(path) === unit

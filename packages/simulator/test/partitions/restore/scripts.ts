@@ -92,10 +92,10 @@ export async function replaceGroup(recording: Recording, client: ScriptedClient)
   const { bed } = recording
   await client.insist(create(`${a}/before`))
   bed.leaderOf(0)!.node!.groups.call(0, 'retireGroup', { id: 1 }, () => {})
-  await bed.until(() => (bed.history.groupRecords.has(3) ? undefined : 'group 3 is missing'))
+  await bed.until(() => (bed.chronicle.groupRecords.has(3) ? undefined : 'group 3 is missing'))
   await bed.move(a, 3)
   await client.insist(create(`${a}/after`))
   await bed.sleep(500)
   recording.copyLogs()
-  await bed.until(() => (bed.history.groupRecords.has(1) ? 'group 1 remains' : undefined))
+  await bed.until(() => (bed.chronicle.groupRecords.has(1) ? 'group 1 remains' : undefined))
 }

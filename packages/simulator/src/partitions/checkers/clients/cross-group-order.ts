@@ -13,7 +13,11 @@ import {
 import type { Invoked, Observation, Replied } from '../../../history/observation.ts'
 import { isLimitChange, isRefusedByLimit } from '../../../workload/floods.ts'
 import { isRefusedByGrants } from '../../../workload/tenants.ts'
-import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
+import {
+  type CombinedChronicle,
+  type Commit,
+  describeCommit,
+} from '../../model/combined-chronicle.ts'
 import { ancestors } from '../../workload/areas.ts'
 import { fanOutProblem } from './fan-out-replies.ts'
 import {
@@ -50,14 +54,14 @@ type Answered = Replied & { readonly operation: Operation }
  */
 export class CrossGroupOrder implements Checker {
   readonly name = 'cross-group-order'
-  readonly #history: CombinedHistory
+  readonly #chronicle: CombinedChronicle
   readonly #views: SessionViews
   /** Unanswered requests by connection, oldest first. */
   readonly #requests = new Map<number, Request[]>()
   readonly #failedWrites = new Set<string>()
 
-  constructor(history: CombinedHistory, views: SessionViews) {
-    this.#history = history
+  constructor(chronicle: CombinedChronicle, views: SessionViews) {
+    this.#chronicle = chronicle
     this.#views = views
   }
 
@@ -83,7 +87,7 @@ export class CrossGroupOrder implements Checker {
 
   #invoked({ session, connection }: Invoked): void {
     const { eventFloor } = this.#views.of(session)
-    this.#requests.get(connection)?.push({ sentAt: this.#history.index, eventFloor })
+    this.#requests.get(connection)?.push({ sentAt: this.#chronicle.index, eventFloor })
   }
 
   #replied(reply: Answered): string | undefined {
@@ -93,14 +97,14 @@ export class CrossGroupOrder implements Checker {
     view.shown = undefined
     if (request === undefined || err === ErrorCode.SessionMoved) return undefined
     if (err === ErrorCode.SessionExpired) {
-      const { openSessions, closingSessions } = this.#history
+      const { openSessions, closingSessions } = this.#chronicle
       return openSessions.has(session) && !closingSessions.has(session)
         ? 'its session is open'
         : undefined
     }
     if (isLimitChange(operation)) return undefined
     if (isRefusedByLimit(operation, err) || isRefusedByGrants(reply)) {
-      const commit = this.#history.commitOf(session, reply.xid)
+      const commit = this.#chronicle.commitOf(session, reply.xid)
       this.#failedWrites.add(`${session} ${reply.xid}`)
       return commit && `${describeCommit(commit)} applied it`
     }
@@ -118,7 +122,7 @@ export class CrossGroupOrder implements Checker {
         { ...reply, operation: { type: 'exists', path: operation.path, watch: false } },
         view,
       )
-    const { tree, index } = this.#history
+    const { tree, index } = this.#chronicle
     const { floor } = view
     const reads = readsIn(operation, err, answer)
     if (reads.length === 0 && err === ErrorCode.Ok) return fanOutProblem(tree, reply, floor)
@@ -144,7 +148,7 @@ export class CrossGroupOrder implements Checker {
   #wrote(reply: Answered, view: SessionView): string | undefined {
     const { session, xid, operation } = reply
     const writes = writesIn(operation)
-    const commit = this.#history.commitOf(session, xid)
+    const commit = this.#chronicle.commitOf(session, xid)
     const { err, failedAt } = failureOf(reply)
     if (crossesUnits(writes) !== (err === ErrorCode.BadArguments))
       return 'a write must fail with BadArguments exactly if it spans several units'
@@ -159,20 +163,20 @@ export class CrossGroupOrder implements Checker {
     // The multis of recipes use sequential nodes, whose names the prediction does not know.
     if (err === ErrorCode.BadArguments || isAbove || (failedAt > 0 && !isKeepers)) return undefined
     const index = firstFailure(
-      this.#history.tree,
+      this.#chronicle.tree,
       isKeepers ? writes : writes.slice(0, 1),
       { floor: view.floor, session },
       (it) => (isKeepers ? resultsProblem(it, reply) === undefined : it.err === err),
     )
     if (index === undefined) return `no state from index ${view.floor} on explains error ${err}`
     view.floor = index
-    view.shown = { earliest: index, latest: this.#history.index }
+    view.shown = { earliest: index, latest: this.#chronicle.index }
     return undefined
   }
 
   #stepped(reply: Answered, path: string, view: SessionView): string | undefined {
     const { session, xid } = reply
-    const commit = this.#history.commitOf(session, xid)
+    const commit = this.#chronicle.commitOf(session, xid)
     const { err } = failureOf(reply)
     if (err === ErrorCode.Ok)
       return commit === undefined ? 'no group committed it' : this.#succeeded(reply, commit, view)
@@ -189,6 +193,6 @@ export class CrossGroupOrder implements Checker {
       return `${describeCommit(commit)} has index ${commit.index}, but an earlier reply showed index ${view.floor}`
     view.floor = commit.index
     view.shown = { earliest: commit.index, latest: commit.index }
-    return writeProblem(this.#history.tree, reply, commit)
+    return writeProblem(this.#chronicle.tree, reply, commit)
   }
 }

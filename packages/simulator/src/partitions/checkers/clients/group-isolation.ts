@@ -7,7 +7,7 @@ import { writesIn } from '../../../client/operation.ts'
 import type { Connected, Invoked, Observation } from '../../../history/observation.ts'
 import { isTenant } from '../../../workload/guarded.ts'
 import { usPerMs } from '../../../world.ts'
-import type { CombinedHistory, Commit } from '../../model/combined-history.ts'
+import type { CombinedChronicle, Commit } from '../../model/combined-chronicle.ts'
 import { isAtOrBelow, unitOf } from '../../model/units.ts'
 
 interface Connection {
@@ -38,7 +38,7 @@ const fanOutTypes: ReadonlySet<string> = new Set([
  */
 export class GroupIsolation implements Checker {
   readonly name = 'group-isolation'
-  readonly #history: CombinedHistory
+  readonly #chronicle: CombinedChronicle
   readonly #connections = new Map<number, Connection>()
   /** The client library also leaves a server of its own accord, and is still connected at the final power failure. */
   readonly #realClients = new Set<string>()
@@ -48,8 +48,8 @@ export class GroupIsolation implements Checker {
   readonly #loggedTimeoutMsBySession = new Map<SessionId, number>()
   readonly #rootTermAtUsByServer = new Map<string, number>()
 
-  constructor(history: CombinedHistory) {
-    this.#history = history
+  constructor(chronicle: CombinedChronicle) {
+    this.#chronicle = chronicle
   }
 
   observeReplica(group: GroupId, observation: Observation, atUs: number): void {
@@ -66,7 +66,7 @@ export class GroupIsolation implements Checker {
     const replica = `${group} ${observation.server}`
     if (type === 'loaded') this.#loaded.add(replica)
     if (type === 'termStarted' && !this.#loaded.delete(replica)) return
-    const units = [...this.#history.unitRecords.values()]
+    const units = [...this.#chronicle.unitRecords.values()]
     const hasServed =
       type === 'serverEnded' || (type === 'loaded' && observation.cause !== 'recovered')
     if (hasServed || units.some((record) => record.group === group))
@@ -124,8 +124,8 @@ export class GroupIsolation implements Checker {
     if (fanOutTypes.has(operation.type)) connection.usesAllGroups = true
     for (const path of paths) {
       const unit = unitOf(path)
-      const move = this.#history.unitRecords.get(unit ?? '/')?.move
-      connection.groups.add(this.#history.ownerOf(unit))
+      const move = this.#chronicle.unitRecords.get(unit ?? '/')?.move
+      connection.groups.add(this.#chronicle.ownerOf(unit))
       if (move !== undefined) connection.groups.add(move.from).add(move.to)
       if (unit !== undefined) connection.units.add(unit)
       else if (isRecursive && !isAtOrBelow(path, '/shared')) connection.usesAllGroups = true

@@ -3,7 +3,11 @@ import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Checker } from '../../../checkers/checker.ts'
 import type { Outcome } from '../../../client/operation.ts'
 import type { Observation } from '../../../history/observation.ts'
-import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
+import {
+  type CombinedChronicle,
+  type Commit,
+  describeCommit,
+} from '../../model/combined-chronicle.ts'
 import { failureOf, writeProblem } from './reply-states.ts'
 import type { SessionView, SessionViews } from './session-views.ts'
 
@@ -17,13 +21,13 @@ import type { SessionView, SessionViews } from './session-views.ts'
 export class GroupOutcomes implements Checker {
   readonly name = 'write-outcomes'
   readonly reads: Checker['reads'] = ['committing', 'replied']
-  readonly #history: CombinedHistory
+  readonly #chronicle: CombinedChronicle
   readonly #views: SessionViews
   /** By session and xid, the client that was told that the write has no effect. */
   readonly #denials = new Map<string, string>()
 
-  constructor(history: CombinedHistory, views: SessionViews) {
-    this.#history = history
+  constructor(chronicle: CombinedChronicle, views: SessionViews) {
+    this.#chronicle = chronicle
     this.#views = views
   }
 
@@ -47,7 +51,7 @@ export class GroupOutcomes implements Checker {
     outcome: Outcome,
     view: SessionView,
   ): string | undefined {
-    const commit = this.#history.commitOf(session, outcome.xid)
+    const commit = this.#chronicle.commitOf(session, outcome.xid)
     if (outcome.state === 'applied') {
       if (errorName(outcome.err) === undefined) return `${outcome.err} is not an error for clients`
       const { type } = outcome.operation
@@ -55,7 +59,7 @@ export class GroupOutcomes implements Checker {
       if (failureOf(outcome).err === ErrorCode.Ok) {
         if (commit === undefined) return 'no group committed it'
         view.floor = Math.max(view.floor, commit.index)
-        return writeProblem(this.#history.tree, outcome, commit)
+        return writeProblem(this.#chronicle.tree, outcome, commit)
       }
     } else if (outcome.state !== 'neverApplied') return undefined
     this.#denials.set(`${session} ${outcome.xid}`, client)

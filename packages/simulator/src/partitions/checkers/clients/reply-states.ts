@@ -16,7 +16,7 @@ import {
 import { textOf } from '../../../client/operation-codec.ts'
 import { parentOf } from '../../../history/txn-steps.ts'
 import { pathsInvolved, type Prediction, predictWrites } from '../../../history/write-prediction.ts'
-import type { Commit } from '../../model/combined-history.ts'
+import type { Commit } from '../../model/combined-chronicle.ts'
 import type { CombinedNode, CombinedTree, NodeSpan } from '../../model/combined-tree.ts'
 import { isAtOrBelow, quotaAboveUnits, unitOf } from '../../model/units.ts'
 

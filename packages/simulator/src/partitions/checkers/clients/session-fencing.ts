@@ -3,7 +3,11 @@ import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { Checker } from '../../../checkers/checker.ts'
 import type { Operation } from '../../../client/operation.ts'
 import type { Observation } from '../../../history/observation.ts'
-import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
+import {
+  type CombinedChronicle,
+  type Commit,
+  describeCommit,
+} from '../../model/combined-chronicle.ts'
 
 interface Session {
   /** The last connection on which the client was served. */
@@ -26,11 +30,11 @@ interface Session {
  */
 export class SessionFencing implements Checker {
   readonly name = 'session-fencing'
-  readonly #history: CombinedHistory
+  readonly #chronicle: CombinedChronicle
   readonly #sessions = new Map<SessionId, Session>()
 
-  constructor(history: CombinedHistory) {
-    this.#history = history
+  constructor(chronicle: CombinedChronicle) {
+    this.#chronicle = chronicle
   }
 
   observe(observation: Observation): string | undefined {
@@ -69,17 +73,17 @@ export class SessionFencing implements Checker {
     if (skipped !== undefined) return `${request()} without its earlier request ${skipped}`
     if (cleanUp !== undefined)
       return `${request()} after ${describeCommit(cleanUp)} deleted its ephemerals`
-    return this.#history.openSessions.has(clientId) ? undefined : `${request()}, which has ended`
+    return this.#chronicle.openSessions.has(clientId) ? undefined : `${request()}, which has ended`
   }
 
   /** Whether the write must succeed. Only unconditional writes to the `x` nodes qualify, because no client deletes those. */
   #isCertain(operation: Operation): boolean {
     if (operation.type !== 'setData' || operation.version !== -1) return false
-    return operation.path.endsWith('/x') && this.#history.tree.nodes.has(operation.path)
+    return operation.path.endsWith('/x') && this.#chronicle.tree.nodes.has(operation.path)
   }
 
   #closeProblem(commit: Commit): string | undefined {
-    const { tree, closingSessions } = this.#history
+    const { tree, closingSessions } = this.#chronicle
     const { header, group, writes } = commit
     const ended = group === 0 && header.type === OpCode.closeSession ? header.clientId : undefined
     for (const { path } of writes) {

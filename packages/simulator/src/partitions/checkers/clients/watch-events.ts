@@ -14,7 +14,7 @@ import type {
 } from '../../../history/observation.ts'
 import { isTenant } from '../../../workload/guarded.ts'
 import { isRefusedByGrants } from '../../../workload/tenants.ts'
-import type { CombinedHistory } from '../../model/combined-history.ts'
+import type { CombinedChronicle } from '../../model/combined-chronicle.ts'
 import { unitOf } from '../../model/units.ts'
 import type { SessionViews } from './session-views.ts'
 import { SessionWatches, type WatchKind } from './session-watches.ts'
@@ -59,21 +59,21 @@ const lastingKinds = ['persistent', 'recursive'] as const
  */
 export class WatchEvents implements Checker {
   readonly name = 'watch-events'
-  readonly #history: CombinedHistory
+  readonly #chronicle: CombinedChronicle
   readonly #views: SessionViews
   readonly #watchers = new Map<SessionId, Watcher>()
   readonly #rules = new ServerRules()
   readonly #tenants: TenantRights[] = []
 
-  constructor(history: CombinedHistory, views: SessionViews) {
-    this.#history = history
+  constructor(chronicle: CombinedChronicle, views: SessionViews) {
+    this.#chronicle = chronicle
     this.#views = views
   }
 
   /** Takes an observation of a replica of the root group, which stores the access rules. */
   observeRoot(observation: Observation): void {
     this.#rules.follow(observation)
-    for (const rights of this.#tenants) rights.refresh(this.#history.index)
+    for (const rights of this.#tenants) rights.refresh(this.#chronicle.index)
   }
 
   observe(observation: Observation): string | undefined {
@@ -105,7 +105,7 @@ export class WatchEvents implements Checker {
   }
 
   #connected({ client, session, connection, server }: Connected): undefined {
-    const { tree, index } = this.#history
+    const { tree, index } = this.#chronicle
     if (!this.#watchers.has(session)) {
       const rights = isTenant(client) ? new TenantRights() : undefined
       if (rights !== undefined) this.#tenants.push(rights)
@@ -131,7 +131,7 @@ export class WatchEvents implements Checker {
   #invoked({ session, operation }: Invoked): undefined {
     const watcher = this.#watcher(session)
     const { byKind } = watcher.watches
-    watcher.sentAt.push(this.#history.index)
+    watcher.sentAt.push(this.#chronicle.index)
     // Events may precede the reply to the request that sets a persistent watch.
     const allow = (kind: WatchKind, path: string): void => {
       const watch = byKind[kind].get(path)
@@ -190,14 +190,14 @@ export class WatchEvents implements Checker {
     const live = watches.mayBeSpent(kind, operation.path) ? undefined : old
     watches.byKind[kind].set(operation.path, {
       mayAfter: old?.mayAfter ?? setAt,
-      mustAfter: Math.min(live?.mustAfter ?? Infinity, shown?.latest ?? this.#history.index),
+      mustAfter: Math.min(live?.mustAfter ?? Infinity, shown?.latest ?? this.#chronicle.index),
       setAt,
     })
   }
 
   #restored(watcher: Watcher, session: SessionId): void {
     const { byKind } = watcher.watches
-    const { tree, index } = this.#history
+    const { tree, index } = this.#chronicle
     const lists = watcher.restoring.shift()!
     for (const kind of oneShotKinds)
       for (const path of lists[kind]) {
@@ -250,7 +250,7 @@ export class WatchEvents implements Checker {
   #disconnected(watcher: Watcher): undefined {
     const { watches, floorByUnit, restoring, rights } = watcher
     for (const lists of restoring.splice(0)) excuseForbidden(watcher, lists)
-    rights?.moved(undefined, this.#history.index)
+    rights?.moved(undefined, this.#chronicle.index)
     watcher.login = undefined
     for (const kind of lastingKinds) watches.byKind[kind].clear()
     floorByUnit.clear()

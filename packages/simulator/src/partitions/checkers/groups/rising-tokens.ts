@@ -1,6 +1,6 @@
 import type { Checker } from '../../../checkers/checker.ts'
 import type { Observation } from '../../../history/observation.ts'
-import { type Commit, describeCommit } from '../../model/combined-history.ts'
+import { type Commit, describeCommit } from '../../model/combined-chronicle.ts'
 import { unitOf } from '../../model/units.ts'
 
 /** The zxids in a subtree's Stats rise with every change, even if it is moved or deleted. Locks use them as fencing tokens. */

@@ -2,7 +2,7 @@
 import type { GroupId } from '@quorate/partition/model/records'
 import type { Checker } from '../../../checkers/checker.ts'
 import type { NodeView, TreeView } from '../../../history/tree-view.ts'
-import type { CombinedHistory } from '../../model/combined-history.ts'
+import type { CombinedChronicle } from '../../model/combined-chronicle.ts'
 import { unitOf } from '../../model/units.ts'
 
 const fields: readonly (keyof NodeView)[] = [
@@ -22,26 +22,26 @@ const fields: readonly (keyof NodeView)[] = [
  * A replica holds exactly the nodes of its group's units (movable subtrees), with their Stats, sequence counters and owners. The root group
  * also holds the top node of every unit, and a data group holds placeholders for the ancestors of its units.
  */
-export function storedCopies(history: CombinedHistory, group: GroupId): Checker {
+export function storedCopies(chronicle: CombinedChronicle, group: GroupId): Checker {
   return {
     name: 'stored-copies',
     reads: ['settled'],
     observe(observation) {
       if (observation.type !== 'settled') return undefined
-      const problem = copyProblem(history, group, observation.view)
+      const problem = copyProblem(chronicle, group, observation.view)
       return problem && `${observation.server} ${problem}`
     },
   }
 }
 
 function copyProblem(
-  history: CombinedHistory,
+  chronicle: CombinedChronicle,
   group: GroupId,
   { nodes }: TreeView,
 ): string | undefined {
-  for (const [path, expected] of history.tree.nodes) {
+  for (const [path, expected] of chronicle.tree.nodes) {
     const unit = unitOf(path)
-    const isOwned = history.ownerOf(unit) === group
+    const isOwned = chronicle.ownerOf(unit) === group
     const found = nodes.get(path)
     if (found === undefined && (isOwned || (group === 0 && path === unit))) return `lacks ${path}`
     if (found === undefined || !isOwned || path === '/') continue
@@ -52,8 +52,8 @@ function copyProblem(
   for (const path of nodes.keys()) {
     const unit = unitOf(path)
     if (unit === undefined && group !== 0) continue
-    const isKept = history.ownerOf(unit) === group || (group === 0 && path === unit)
-    if (!isKept || !history.tree.nodes.has(path)) return `has the leftover ${path}`
+    const isKept = chronicle.ownerOf(unit) === group || (group === 0 && path === unit)
+    if (!isKept || !chronicle.tree.nodes.has(path)) return `has the leftover ${path}`
   }
   return undefined
 }

@@ -1,7 +1,11 @@
 import { type GroupId, isServed } from '@quorate/partition/model/records'
 import type { Checker } from '../../../checkers/checker.ts'
 import type { Observation } from '../../../history/observation.ts'
-import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
+import {
+  type CombinedChronicle,
+  type Commit,
+  describeCommit,
+} from '../../model/combined-chronicle.ts'
 import { unitOf } from '../../model/units.ts'
 
 /**
@@ -14,10 +18,10 @@ import { unitOf } from '../../model/units.ts'
 export class UnitOwnership implements Checker {
   readonly name = 'unit-ownership'
   readonly reads: Checker['reads'] = ['committing']
-  readonly #history: CombinedHistory
+  readonly #chronicle: CombinedChronicle
 
-  constructor(history: CombinedHistory) {
-    this.#history = history
+  constructor(chronicle: CombinedChronicle) {
+    this.#chronicle = chronicle
   }
 
   observe(observation: Observation): string | undefined {
@@ -31,18 +35,18 @@ export class UnitOwnership implements Checker {
     for (const { path } of writes) {
       const unit = unitOf(path)
       if (unit === undefined && group !== 0) return `changes ${path}, which is in no unit`
-      const state = unit === undefined ? 'active' : this.#history.stateOf(unit, group)
+      const state = unit === undefined ? 'active' : this.#chronicle.stateOf(unit, group)
       if (state !== 'active') return `changes ${path} in a copy that is ${state ?? 'absent'}`
     }
     return undefined
   }
 
   #copyProblem({ group, control }: Commit): string | undefined {
-    const history = this.#history
+    const chronicle = this.#chronicle
     for (const [unit, record] of control?.copies ?? []) {
       const state = record?.state ?? (group === 0 ? 'active' : undefined)
-      if (isServed(state) === isServed(history.stateOf(unit, group))) continue
-      const owner = history.ownerOf(unit)
+      if (isServed(state) === isServed(chronicle.stateOf(unit, group))) continue
+      const owner = chronicle.ownerOf(unit)
       if (!isServed(state)) {
         if (owner === group) return `gives up ${unit}, which the placement map assigns to it`
         continue
@@ -55,7 +59,7 @@ export class UnitOwnership implements Checker {
   }
 
   #servingGroup(unit: string): GroupId | undefined {
-    const groups = [0, ...(this.#history.copies.get(unit)?.keys() ?? [])]
-    return groups.find((group) => isServed(this.#history.stateOf(unit, group)))
+    const groups = [0, ...(this.#chronicle.copies.get(unit)?.keys() ?? [])]
+    return groups.find((group) => isServed(this.#chronicle.stateOf(unit, group)))
   }
 }

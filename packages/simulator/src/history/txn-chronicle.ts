@@ -10,13 +10,13 @@ import { encode } from '@quorate/protocol/jute/codec'
 import { type Txn, txn as txnCodec } from '@quorate/protocol/txn/txn-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 
-export interface HistoryEntry {
+export interface ChronicleEntry {
   readonly zxid: Zxid
   /** Undefined for the root. */
   readonly txn: Txn | undefined
   /** Undefined until a server applies it. */
   bytes: Uint8Array | undefined
-  readonly parent: HistoryEntry | undefined
+  readonly parent: ChronicleEntry | undefined
   /** The number of committed transactions up to and including this one, or −1 while it is not committed. */
   position: number
 }
@@ -30,28 +30,28 @@ export interface CommittedTxn {
 /** Zxids count from 1 in every epoch. */
 const epochFactor = 0x1_0000_0000
 
-export class TxnHistory {
-  readonly root: HistoryEntry = {
+export class TxnChronicle {
+  readonly root: ChronicleEntry = {
     zxid: 0,
     txn: undefined,
     bytes: undefined,
     parent: undefined,
     position: 0,
   }
-  readonly #entryByZxid = new Map<Zxid, HistoryEntry>([[0, this.root]])
+  readonly #entryByZxid = new Map<Zxid, ChronicleEntry>([[0, this.root]])
   readonly #committed: CommittedTxn[] = []
-  #last: HistoryEntry = this.root
+  #last: ChronicleEntry = this.root
 
   /** In commit order. The list is append-only. */
   get committed(): readonly CommittedTxn[] {
     return this.#committed
   }
 
-  get lastCommitted(): HistoryEntry {
+  get lastCommitted(): ChronicleEntry {
     return this.#last
   }
 
-  entryOf(zxid: Zxid): HistoryEntry | undefined {
+  entryOf(zxid: Zxid): ChronicleEntry | undefined {
     return this.#entryByZxid.get(zxid)
   }
 
@@ -61,9 +61,9 @@ export class TxnHistory {
   }
 
   /** Adds a transaction after `parent`, replacing any uncommitted transaction with the same zxid. */
-  add(parent: HistoryEntry, txn: Txn, bytes: Uint8Array | undefined): HistoryEntry {
+  add(parent: ChronicleEntry, txn: Txn, bytes: Uint8Array | undefined): ChronicleEntry {
     const { zxid } = txn.header
-    const entry: HistoryEntry = { zxid, txn, bytes, parent, position: -1 }
+    const entry: ChronicleEntry = { zxid, txn, bytes, parent, position: -1 }
     this.#entryByZxid.set(zxid, entry)
     return entry
   }
@@ -72,8 +72,8 @@ export class TxnHistory {
    * Commits the entry and all its predecessors.
    * @returns a description of the violation, if this conflicts with the committed history
    */
-  commit(entry: HistoryEntry): string | undefined {
-    const added: HistoryEntry[] = []
+  commit(entry: ChronicleEntry): string | undefined {
+    const added: ChronicleEntry[] = []
     let at = entry
     while (at.position < 0 && at.parent !== undefined) {
       added.push(at)
@@ -98,17 +98,17 @@ export class TxnHistory {
   }
 
   /** Whether `before` is `of` itself or one of its ancestors. */
-  isPrefix(before: HistoryEntry, of: HistoryEntry): boolean {
+  isPrefix(before: ChronicleEntry, of: ChronicleEntry): boolean {
     if (before.position >= 0 && of.position >= 0) return before.position <= of.position
-    let at: HistoryEntry | undefined = of
+    let at: ChronicleEntry | undefined = of
     while (at !== undefined && at !== before && at.zxid > before.zxid) at = at.parent
     return at === before
   }
 
   /** The last transaction that is in both histories. */
-  lastCommon(one: HistoryEntry, other: HistoryEntry): HistoryEntry {
-    let a: HistoryEntry = one
-    let b: HistoryEntry = other
+  lastCommon(one: ChronicleEntry, other: ChronicleEntry): ChronicleEntry {
+    let a: ChronicleEntry = one
+    let b: ChronicleEntry = other
     while (a !== b) {
       if (a.zxid >= b.zxid && a.parent !== undefined) a = a.parent
       else if (b.parent !== undefined) b = b.parent
@@ -120,22 +120,22 @@ export class TxnHistory {
 
 /** Iterates over the committed transactions, returning each once. */
 export class CommittedCursor {
-  readonly #history: TxnHistory
+  readonly #chronicle: TxnChronicle
   #position = 0
 
-  constructor(history: TxnHistory) {
-    this.#history = history
+  constructor(chronicle: TxnChronicle) {
+    this.#chronicle = chronicle
   }
 
   /** The next committed transaction, or undefined if there is none yet. */
   next(): CommittedTxn | undefined {
-    const txn = this.#history.committed[this.#position]
+    const txn = this.#chronicle.committed[this.#position]
     if (txn !== undefined) this.#position++
     return txn
   }
 }
 
-export function lastCommittedIn(entry: HistoryEntry): HistoryEntry {
+export function lastCommittedIn(entry: ChronicleEntry): ChronicleEntry {
   let at = entry
   while (at.position < 0 && at.parent !== undefined) at = at.parent
   return at

@@ -1,4 +1,4 @@
-/** Short histories for the tests of checkers: one client, one session, one connection, unless a test says otherwise. */
+/** Short chronicles for the tests of checkers: one client, one session, one connection, unless a test says otherwise. */
 import { openAcl } from '@quorate/protocol/client/acl'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
@@ -20,14 +20,14 @@ import type {
 } from '../../src/history/observation.ts'
 import { CommittedTree } from '../../src/history/committed-tree.ts'
 import type { NodeView } from '../../src/history/tree-view.ts'
-import { TxnHistory } from '../../src/history/txn-history.ts'
+import { TxnChronicle } from '../../src/history/txn-chronicle.ts'
 
 export const session = 0x100n as SessionId
 export const client: ClientMoment = { client: 'client1', session, connection: 1 }
 
 /** What the checker says of the first observation that it finds wrong. */
-export function verdict(checker: Checker, history: readonly Observation[]): string | undefined {
-  for (const [at, observation] of history.entries()) {
+export function verdict(checker: Checker, chronicle: readonly Observation[]): string | undefined {
+  for (const [at, observation] of chronicle.entries()) {
     if (!isRead(checker, observation)) continue
     const problem = checker.observe(observation, at * 1_000)
     if (problem !== undefined) return problem
@@ -35,14 +35,14 @@ export function verdict(checker: Checker, history: readonly Observation[]): stri
   return undefined
 }
 
-/** A checker that asks for the committed history. */
-export type Subject = (history: TxnHistory, committed: CommittedTree) => Checker
+/** A checker that asks for the committed chronicle. */
+export type Subject = (chronicle: TxnChronicle, committed: CommittedTree) => Checker
 
-/** The same for a checker that asks for the committed history, which is found out beside it. */
+/** The same for a checker that asks for the committed chronicle, which is found out beside it. */
 export function judged(create: Subject, observations: readonly Observation[]): string | undefined {
-  const history = new TxnHistory()
-  const order = new TotalOrder(history)
-  const checker = create(history, new CommittedTree(history))
+  const chronicle = new TxnChronicle()
+  const order = new TotalOrder(chronicle)
+  const checker = create(chronicle, new CommittedTree(chronicle))
   for (const [at, observation] of observations.entries()) {
     order.observe(observation)
     if (!isRead(checker, observation)) continue

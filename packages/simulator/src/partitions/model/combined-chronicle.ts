@@ -12,7 +12,7 @@ import {
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Txn, TxnBody } from '@quorate/protocol/txn/txn-records'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
-import { formatZxid } from '../../history/txn-history.ts'
+import { formatZxid } from '../../history/txn-chronicle.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'
 import { CombinedTree, type Moment } from './combined-tree.ts'
 import { type ControlEffects, controlEffectsOf } from './control-effects.ts'
@@ -33,7 +33,7 @@ export function describeCommit({ group, header }: Commit): string {
   return `transaction ${formatZxid(header.zxid)} of group ${group}`
 }
 
-export class CombinedHistory {
+export class CombinedChronicle {
   readonly tree: CombinedTree = new CombinedTree()
   /** The placement map, as the root group has committed it. */
   readonly unitRecords: Map<string, UnitRecord> = new Map()

@@ -1,10 +1,10 @@
 /**
- * Reconstructs the committed history from the servers' logs. It reads them regularly during the run, because installing a snapshot removes
+ * Reconstructs the committed chronicle from the servers' logs. It reads them regularly during the run, because installing a snapshot removes
  * a log, and again after the servers have converged and stopped.
  *
  * 1. A zxid has the same transaction in every log that ever contained it.
- * 2. The history runs without gaps from the first transaction to the last one of the stopped servers.
- * 3. At the end, no log has a transaction outside the history. Before that, logs may contain uncommitted proposals.
+ * 2. The chronicle runs without gaps from the first transaction to the last one of the stopped servers.
+ * 3. At the end, no log has a transaction outside the chronicle. Before that, logs may contain uncommitted proposals.
  * 4. The first transaction of an epoch has the same predecessor in every log. Only a log that contains it shows that predecessor: the
  *    greatest zxid that was ever logged in the earlier epoch may have been truncated.
  */
@@ -16,7 +16,7 @@ import { decode } from '@quorate/protocol/jute/codec'
 import { txn as txnCodec } from '@quorate/protocol/txn/txn-records'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { NodeDisk } from '@quorate/server/disk/node-disk'
-import { formatZxid, TxnHistory } from '@quorate/simulator/history/txn-history'
+import { formatZxid, TxnChronicle } from '@quorate/simulator/history/txn-chronicle'
 import type { LogRecords } from './log-evidence.ts'
 
 /** A server whose data directory this process can read. */
@@ -32,13 +32,13 @@ interface Logged {
   readonly servers: Set<string>
 }
 
-export interface CommittedHistory {
-  readonly history: TxnHistory
+export interface CommittedChronicle {
+  readonly chronicle: TxnChronicle
   readonly problems: readonly string[]
   readonly records: LogRecords
 }
 
-export class HistoryGatherer {
+export class ChronicleGatherer {
   readonly #members: readonly LoggingServer[]
   readonly #disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
   readonly #logged = new Map<Zxid, Logged>()
@@ -70,7 +70,7 @@ export class HistoryGatherer {
   }
 
   /** When all servers have stopped. */
-  finish(): CommittedHistory {
+  finish(): CommittedChronicle {
     const finalLogByServer = new Map<string, readonly Zxid[]>()
     for (const member of this.#members) {
       const files = this.#filesOf(member)
@@ -86,13 +86,13 @@ export class HistoryGatherer {
     for (const [zxid, server] of atEnd)
       if (!inChain.has(zxid))
         this.#problems.push(`${server} has ${formatZxid(zxid)}, which is not part of the history`)
-    const history = new TxnHistory()
-    let last = history.root
-    for (const { bytes } of chain) last = history.add(last, decode(txnCodec, bytes), bytes)
-    history.commit(last)
-    this.#addUncommitted(history)
+    const chronicle = new TxnChronicle()
+    let last = chronicle.root
+    for (const { bytes } of chain) last = chronicle.add(last, decode(txnCodec, bytes), bytes)
+    chronicle.commit(last)
+    this.#addUncommitted(chronicle)
     const serversByZxid = new Map([...this.#logged].map(([zxid, { servers }]) => [zxid, servers]))
-    return { history, problems: this.#problems, records: { finalLogByServer, serversByZxid } }
+    return { chronicle, problems: this.#problems, records: { finalLogByServer, serversByZxid } }
   }
 
   #checkPredecessors(): void {
@@ -106,12 +106,12 @@ export class HistoryGatherer {
   }
 
   /** Proposals that were never committed. A read-only server may have exposed them. */
-  #addUncommitted(history: TxnHistory): void {
+  #addUncommitted(chronicle: TxnChronicle): void {
     for (const { zxid, bytes } of [...this.#logged.values()].toSorted((a, b) => a.zxid - b.zxid)) {
       const predecessor = this.#before(zxid)
-      const before = predecessor === undefined ? undefined : history.entryOf(predecessor)
-      if (history.entryOf(zxid) === undefined && before !== undefined)
-        history.add(before, decode(txnCodec, bytes), bytes)
+      const before = predecessor === undefined ? undefined : chronicle.entryOf(predecessor)
+      if (chronicle.entryOf(zxid) === undefined && before !== undefined)
+        chronicle.add(before, decode(txnCodec, bytes), bytes)
     }
   }
 
@@ -176,7 +176,7 @@ export class HistoryGatherer {
       )
   }
 
-  /** @returns the history, first to last */
+  /** @returns the chronicle, first to last */
   #chainTo(tip: Zxid): readonly Logged[] {
     const chain: Logged[] = []
     for (let at: Zxid | undefined = tip; at !== undefined && at > 0;) {

@@ -1,4 +1,4 @@
-/** Gives the checkers of a partitioned run a history that a test writes by hand. It has one client with one session. */
+/** Gives the checkers of a partitioned run a chronicle that a test writes by hand. It has one client with one session. */
 import type { CopyState } from '@quorate/partition/model/records'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
@@ -15,7 +15,7 @@ export const session = 7n as SessionId
 const otherSession = 8n as SessionId
 
 /** It starts with `/units/a` in group 1 and `/units/b` in group 2. Each has the child `x`, whose data is "0". */
-export class WrittenHistory {
+export class WrittenChronicle {
   readonly #runner = new Runner({ seed: 1 })
   readonly #checkers = new PartitionCheckers(this.#runner, {
     consensus: 'zab',
@@ -65,7 +65,7 @@ export class WrittenHistory {
 
   /** A create by another client, or an ephemeral one by this client. */
   create(group: number, path: string, ephemeral = false): void {
-    const parentCVersion = this.#checkers.history.tree.nodes.get(parentOf(path))!.cversion + 1
+    const parentCVersion = this.#checkers.chronicle.tree.nodes.get(parentOf(path))!.cversion + 1
     const body = { path, data: utf8Encode('0'), acl: [], ephemeral, parentCVersion }
     const owner = ephemeral ? session : otherSession
     this.send({ type: 'ping' }, owner)
@@ -82,7 +82,7 @@ export class WrittenHistory {
 
   /** Commits the last request as a setData. */
   applySet(group: number, path: string, data: string, owner: SessionId = session): void {
-    const version = this.#checkers.history.tree.nodes.get(path)!.version + 1
+    const version = this.#checkers.chronicle.tree.nodes.get(path)!.version + 1
     this.#commit(group, { type: OpCode.setData, path, data: utf8Encode(data), version }, owner)
   }
 

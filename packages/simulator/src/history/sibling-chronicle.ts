@@ -9,10 +9,10 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from './committed-tree.ts'
 import type { ModelNode } from './model-tree.ts'
 import type { Span } from './node-states.ts'
-import { CommittedCursor } from './txn-history.ts'
+import { CommittedCursor } from './txn-chronicle.ts'
 import { effectiveBodies, parentOf } from './txn-steps.ts'
 
-export class SiblingHistory {
+export class SiblingChronicle {
   readonly #committed: CommittedTree
   readonly #cursor: CommittedCursor
   readonly #root: string
@@ -21,7 +21,7 @@ export class SiblingHistory {
 
   constructor(committed: CommittedTree, root: string) {
     this.#committed = committed
-    this.#cursor = new CommittedCursor(committed.history)
+    this.#cursor = new CommittedCursor(committed.chronicle)
     this.#root = root
   }
 

@@ -9,7 +9,7 @@ import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { NodeDisk } from '@quorate/server/disk/node-disk'
 import { createTxn } from '../../../packages/log/test/log-builder.ts'
-import { HistoryGatherer, type LoggingServer } from './committed-history.ts'
+import { ChronicleGatherer, type LoggingServer } from './committed-chronicle.ts'
 import { describeLogs } from './log-evidence.ts'
 
 const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
@@ -27,7 +27,7 @@ function newServer(context: TestContext, name: string): LoggingServer {
   return { name, dataDirectory }
 }
 
-/** Replaces the server's history with one log file per list of zxids. */
+/** Replaces the server's chronicle with one log file per list of zxids. */
 function writeLogs({ dataDirectory }: LoggingServer, ...files: readonly (readonly Zxid[])[]): void {
   const directory = join(dataDirectory, 'version-2')
   rmSync(directory, { recursive: true, force: true })
@@ -40,10 +40,10 @@ function writeLogs({ dataDirectory }: LoggingServer, ...files: readonly (readonl
 }
 
 /** A leader logs 1:2 alone, and all servers are killed. Each starts a new file with epoch 2, the former leader after a truncation. */
-function gatherTruncatedTail(context: TestContext): HistoryGatherer {
+function gatherTruncatedTail(context: TestContext): ChronicleGatherer {
   const leader = newServer(context, 'server 1')
   const follower = newServer(context, 'server 2')
-  const gatherer = new HistoryGatherer([leader, follower])
+  const gatherer = new ChronicleGatherer([leader, follower])
   writeLogs(leader, [epoch1 + 1, epoch1 + 2])
   writeLogs(follower, [epoch1 + 1])
   gatherer.gather()
@@ -51,11 +51,11 @@ function gatherTruncatedTail(context: TestContext): HistoryGatherer {
   return gatherer
 }
 
-function assertCommitted(gatherer: HistoryGatherer, expected: readonly Zxid[]): void {
-  const { history, problems } = gatherer.finish()
+function assertCommitted(gatherer: ChronicleGatherer, expected: readonly Zxid[]): void {
+  const { chronicle, problems } = gatherer.finish()
   assert.deepEqual(problems, [])
   assert.deepEqual(
-    history.committed.map(({ zxid }) => zxid),
+    chronicle.committed.map(({ zxid }) => zxid),
     expected,
   )
 }
@@ -65,7 +65,7 @@ test('what a server logged and dropped again is known, and not committed', () =>
   const directory = join(dataDirectory, 'version-2')
   try {
     mkdirSync(directory)
-    const gatherer = new HistoryGatherer([{ name: 'server 1', dataDirectory }])
+    const gatherer = new ChronicleGatherer([{ name: 'server 1', dataDirectory }])
     const dropped = new TxnLog(disk, directory)
     append(dropped, epoch1 + 1, epoch1 + 2)
     const { path } = listLogs(disk, directory)[0]!
@@ -82,13 +82,13 @@ test('what a server logged and dropped again is known, and not committed', () =>
     append(kept, epoch1 + 1, epoch1 + 2, epoch2 + 1)
     kept.close(rethrow)
 
-    const { history, problems } = gatherer.finish()
+    const { chronicle, problems } = gatherer.finish()
     assert.deepEqual(problems, [])
     assert.deepEqual(
-      history.committed.map(({ zxid }) => zxid),
+      chronicle.committed.map(({ zxid }) => zxid),
       [epoch1 + 1, epoch1 + 2, epoch2 + 1],
     )
-    assert.equal(history.entryOf(epoch1 + 3)?.parent?.zxid, epoch1 + 2)
+    assert.equal(chronicle.entryOf(epoch1 + 3)?.parent?.zxid, epoch1 + 2)
   } finally {
     rmSync(dataDirectory, { recursive: true })
   }
@@ -100,7 +100,7 @@ test('a truncated tail is not committed when the next epoch starts a new file in
 
 test('the end of an epoch is remembered after the logs that show it have been replaced', (t) => {
   const server = newServer(t, 'server 1')
-  const gatherer = new HistoryGatherer([server])
+  const gatherer = new ChronicleGatherer([server])
   writeLogs(server, [epoch1 + 1, epoch1 + 2])
   gatherer.gather()
   writeLogs(server, [epoch1 + 1], [epoch2 + 1])
@@ -111,7 +111,7 @@ test('the end of an epoch is remembered after the logs that show it have been re
 
 test('a snapshot shows the end of an epoch if the log starts with the next epoch', (t) => {
   const server = newServer(t, 'server 1')
-  const gatherer = new HistoryGatherer([server])
+  const gatherer = new ChronicleGatherer([server])
   writeLogs(server, [epoch1 + 1, epoch1 + 2])
   gatherer.gather()
   writeLogs(server, [epoch2 + 1])
@@ -121,7 +121,7 @@ test('a snapshot shows the end of an epoch if the log starts with the next epoch
 
 test('an end of an epoch that no log shows is reported, not guessed', (t) => {
   const server = newServer(t, 'server 1')
-  const gatherer = new HistoryGatherer([server])
+  const gatherer = new ChronicleGatherer([server])
   writeLogs(server, [epoch1 + 1])
   gatherer.gather()
   writeLogs(server, [epoch2 + 1])
@@ -133,7 +133,7 @@ test('a server that keeps a stale tail before the next epoch is reported', (t) =
   const correct = newServer(t, 'server 2')
   writeLogs(stale, [epoch1 + 1, epoch1 + 2], [epoch2 + 1])
   writeLogs(correct, [epoch1 + 1], [epoch2 + 1])
-  assert.deepEqual(new HistoryGatherer([stale, correct]).finish().problems, [
+  assert.deepEqual(new ChronicleGatherer([stale, correct]).finish().problems, [
     '2:1 follows 1:2 on server 1, but 1:1 on server 2',
   ])
 })
