@@ -47,6 +47,9 @@ export async function collect(options: StatusArguments, access: Access): Promise
   return { status: isNew ? await survey([...options.addresses, ...found]) : status, filesByMember }
 }
 
+/** Only these fields are required, because a member of the previous release lacks newer ones. */
+const memberListSchema = ensembleSchema.pick({ serverId: true, members: true })
+
 const unknownAddress = 'Its own client address is not known. List every member in --server.'
 
 /** Without a quorum, only the admin server lists the members. As in `status`, members on separate hosts are assumed to use the same port. */
@@ -56,7 +59,7 @@ function otherMembers(
 ): ReadonlyMap<number, HostPort | undefined> | undefined {
   const views = given.flatMap((address) => {
     const text = filesByMember.get(formatHostPort(address))?.get('ensemble.json')?.text ?? ''
-    const view = ensembleSchema.safeParse(parseJson(text)).data
+    const view = memberListSchema.safeParse(parseJson(text)).data
     return view ? { ...view, port: address.port } : []
   })
   if (views[0] === undefined) return undefined

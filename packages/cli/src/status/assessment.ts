@@ -1,33 +1,22 @@
-/** Judges the health of each member and of the ensemble. */
+/** Applies the common judgement of health to a survey, and explains the result in notes. */
+import {
+  type JudgedMember,
+  judgeEnsemble,
+  type Judgement,
+  type MemberHealth,
+  resourceWarningsOf,
+} from '@quorate/admin/health/ensemble-health'
 import { formatHostPort } from '@quorate/protocol/peer/host-port'
-import { type ServingMember, zxidLag } from '@quorate/server/four-letter-words/probe-member'
+import type { ServingMember } from '@quorate/server/four-letter-words/probe-member'
 import { weakPointsOf } from '@quorate/consensus/quorum/weak-points'
-import { dataNotes, dataProblemsOf } from './data-notes.ts'
+import { dataNotes } from './data-notes.ts'
 import { conflictsOf, historyNotes } from './history-notes.ts'
-import { leaderZxidOf, type Survey, type SurveyedMember } from './survey.ts'
+import { observationOf, type Survey, type SurveyedMember } from './survey.ts'
 
 export type Health = 'healthy' | 'degraded' | 'no-quorum' | 'unreachable'
 
-export type MemberHealth =
-  | 'ok'
-  | 'lagging'
-  | 'read-only'
-  /** It serves, but its `/readyz` fails. */
-  | 'not-ready'
-  /** It serves, but no majority has settled a digest mismatch. */
-  | 'disputed'
-  /** It serves, but its files would not survive a restart. */
-  | 'unsaved'
-  | 'not-serving'
-  | 'unreachable'
-  /** Its client address is not known. */
-  | 'unknown'
-
-export interface AssessedMember extends SurveyedMember {
-  readonly health: MemberHealth
+export interface AssessedMember extends SurveyedMember, JudgedMember {
   readonly serving?: ServingMember
-  /** Transactions behind the leader. Undefined unless the member replicates from a leader that answered. */
-  readonly lag?: number | undefined
   readonly problem?: string | undefined
 }
 
@@ -43,21 +32,13 @@ export interface Assessment {
 }
 
 export function assess(survey: Survey, lagMax: number): Assessment {
-  const leaderZxid = leaderZxidOf(survey.members)
-  const laggingIds = new Set<number | undefined>(
-    survey.members.flatMap(({ probe }) => (probe?.state === 'serving' && probe.laggingIds) || []),
-  )
-  const members = survey.members
-    .map((member) => assessMember(member, leaderZxid, lagMax))
-    .map((it): AssessedMember =>
-      it.health === 'ok' && laggingIds.has(it.id) ? { ...it, health: 'lagging' } : it,
-    )
+  const judgement = judgeEnsemble(survey.members.map(observationOf), lagMax)
+  const members = survey.members.map((member, at) => assessed(member, judgement.members[at]!))
   const has = (...healths: readonly MemberHealth[]): boolean =>
     members.some(({ health }) => healths.includes(health))
-  const conflicts = conflictsOf(members)
   const weakPoints = weakPointsOf(survey.discovery?.membership)
   const notes = [
-    ...historyNotes(conflicts),
+    ...historyNotes(conflictsOf(members)),
     ...dataNotes(members),
     ...stallNotes(members),
     ...weakPoints.sentences,
@@ -69,7 +50,7 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     )
   if (has('unreachable', 'unknown') && members.some((it) => it.sharers))
     notes.push(
-      'Several members share an address. One that is not ready, or is Apache ZooKeeper or Quorate up to 0.7.0, may be visible only at its own.',
+      'Several members share an address. One that is not ready, or is Apache ZooKeeper, may be visible only at its own.',
     )
   if (has('unknown'))
     notes.push('The configuration lacks the client address of some members. List every member.')
@@ -77,25 +58,22 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     notes.push(
       'A draining server accepts no clients. Unless it is stopping or leaving, restart it or run "quorate drain --undo --server ADDRESS --id ID".',
     )
-  // A follower or observer serves only while it has a leader.
-  if (!has('ok', 'lagging', 'not-ready', 'disputed', 'unsaved'))
+  if (judgement.health === 'no-quorum')
     return { health: has('not-serving', 'read-only') ? 'no-quorum' : 'unreachable', members, notes }
-  const doubts = [
-    ...ensembleDoubts(members, survey),
-    ...groupDoubts(members),
-    ...memoryDoubts(members),
-    ...diskDoubts(members),
-  ]
+  const surveyDoubts = doubtsAbout(survey, members)
   const isAlone = survey.discoveryProblem !== undefined && members.length === 1
-  const isHealthy = members.every(({ health }) => health === 'ok') && doubts.length === 0
+  const isHealthy = judgement.health === 'healthy' && surveyDoubts.length === 0 && !isAlone
   return {
-    health: isHealthy && !isAlone && conflicts.length === 0 ? 'healthy' : 'degraded',
+    health: isHealthy ? 'healthy' : 'degraded',
     ...(weakPoints.isAvoidable && { isAtRisk: true }),
     members,
-    failureTolerance: members.find(
-      ({ serving }) => serving?.role === 'leader' && serving.zxid === leaderZxid,
-    )?.serving?.failureTolerance,
-    notes: [...doubts, ...notes],
+    failureTolerance: judgement.failureTolerance,
+    notes: [
+      ...surveyDoubts,
+      ...groupNotes(judgement, members),
+      ...resourceNotes(members),
+      ...notes,
+    ],
   }
 }
 
@@ -108,26 +86,12 @@ function zoneNotes(members: readonly AssessedMember[]): string[] {
   return zone === undefined ? [] : [`Preferred leader: ${servers} in zone ${zone}.`]
 }
 
-function assessMember(
-  member: SurveyedMember,
-  leaderZxid: number | undefined,
-  lagMax: number,
-): AssessedMember {
+function assessed(member: SurveyedMember, judged: JudgedMember): AssessedMember {
   const { probe } = member
-  if (probe === undefined) return { ...member, health: 'unknown' }
-  if (probe.state === 'unreachable')
-    return { ...member, health: 'unreachable', problem: probe.reason }
-  if (probe.state === 'not-serving')
-    return { ...member, health: 'not-serving', problem: probe.notReady }
-  if (probe.role === 'read-only') return { ...member, serving: probe, health: 'read-only' }
-  const hasLeader = leaderZxid !== undefined && probe.role !== 'standalone'
-  const lag = hasLeader ? zxidLag(leaderZxid, probe.zxid) : undefined
-  if (probe.notReady !== undefined)
-    return { ...member, serving: probe, lag, health: 'not-ready', problem: probe.notReady }
-  for (const { state: health } of dataProblemsOf(member))
-    if (health === 'disputed' || health === 'unsaved')
-      return { ...member, serving: probe, lag, health }
-  return { ...member, serving: probe, lag, health: (lag ?? 0) > lagMax ? 'lagging' : 'ok' }
+  if (probe?.state === 'unreachable') return { ...member, ...judged, problem: probe.reason }
+  if (probe?.state !== 'serving') return { ...member, ...judged, problem: probe?.notReady }
+  const problem = judged.health === 'not-ready' ? probe.notReady : undefined
+  return { ...member, ...judged, serving: probe, problem }
 }
 
 /** Names the disks and links that hold the ensemble up. */
@@ -149,26 +113,14 @@ function stallNotes(members: readonly AssessedMember[]): string[] {
   return notes
 }
 
-function memoryDoubts(members: readonly AssessedMember[]): readonly string[] {
-  return members.flatMap(({ id, address, serving }) => {
-    if (serving?.memory === undefined) return []
-    const state =
-      serving.memory === 'full' ? 'refuses new load for lack of memory' : 'is low on memory'
-    return `Server ${id ?? (address && formatHostPort(address))} ${state}. Delete nodes, move clients to other servers, or add memory.`
-  })
-}
-
-function diskDoubts(members: readonly AssessedMember[]): readonly string[] {
+function resourceNotes(members: readonly AssessedMember[]): readonly string[] {
   return members.flatMap(({ id, address, serving }) =>
-    serving?.disk === undefined
-      ? []
-      : `Server ${id ?? (address && formatHostPort(address))} is low on disk space. Look for DISK_LOW in its log.`,
+    serving ? resourceWarningsOf(serving, `${id ?? (address && formatHostPort(address))}`) : [],
   )
 }
 
-function groupDoubts(members: readonly AssessedMember[]): readonly string[] {
-  const doubt = (name: 'unavailableGroupCount' | 'degradedGroupCount', state: string): string[] => {
-    const count = Math.max(0, ...members.map(({ serving }) => serving?.[name] ?? 0))
+function groupNotes(judgement: Judgement, members: readonly AssessedMember[]): readonly string[] {
+  const note = (count: number, state: string): string[] => {
     const groups = count === 1 ? '1 data group is' : `${count} data groups are`
     return count === 0 ? [] : [`${groups} ${state}. Run "quorate partitions list".`]
   }
@@ -179,12 +131,13 @@ function groupDoubts(members: readonly AssessedMember[]): readonly string[] {
           'All writes fail, because a merge has stopped them. Finish it, or run "quorate partitions merge --cancel".',
         ]
       : []),
-    ...doubt('unavailableGroupCount', 'unavailable on at least one member'),
-    ...doubt('degradedGroupCount', 'short of replicas that are in sync'),
+    ...note(judgement.unavailableGroupCount, 'unavailable on at least one member'),
+    ...note(judgement.degradedGroupCount ?? 0, 'short of replicas that are in sync'),
   ]
 }
 
-function ensembleDoubts(members: readonly AssessedMember[], survey: Survey): readonly string[] {
+/** Why the servers that answered may not be one whole ensemble. */
+function doubtsAbout(survey: Survey, members: readonly AssessedMember[]): readonly string[] {
   const count = (role: string): number =>
     members.filter(({ serving }) => serving?.role === role).length
   const servingCount = members.filter(({ serving }) => serving !== undefined).length

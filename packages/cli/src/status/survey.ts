@@ -1,6 +1,7 @@
 /** Finds the members of an ensemble, probes each of them, and asks the leader for the state of autopilot. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
+import { newestLeaderOf, type ObservedMember } from '@quorate/admin/health/ensemble-health'
 import type { Autopilot } from '@quorate/admin/v1/contract/autopilot'
 import { hostResolver } from '@quorate/client/node/host-resolver'
 import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
@@ -193,12 +194,15 @@ function withSettledLag(
   )
 }
 
-/** The zxid of the newest leader, because a deposed one may still claim to lead. Undefined if no leader answered. */
+/** Undefined if no leader answered. */
 export function leaderZxidOf(members: readonly SurveyedMember[]): number | undefined {
-  const zxids = members.flatMap(({ probe }) =>
-    probe?.state === 'serving' && probe.role === 'leader' ? probe.zxid : [],
-  )
-  return zxids.length === 0 ? undefined : Math.max(...zxids)
+  return newestLeaderOf(members.map(observationOf))?.zxid
+}
+
+export function observationOf({ id, probe }: SurveyedMember): ObservedMember {
+  if (probe === undefined) return { id, role: 'unknown' }
+  if (probe.state === 'unreachable') return { id, role: 'unreachable' }
+  return probe.state === 'serving' ? { ...probe, id } : { ...probe, id, role: 'looking' }
 }
 
 /**

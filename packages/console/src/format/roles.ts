@@ -53,23 +53,24 @@ export interface Health {
   readonly summary: string
 }
 
-/** A member whose role is unknown counts neither as serving nor as failed. */
+/** Puts the server's judgement into words. */
 export function healthOf(ensemble: Ensemble): Health {
-  const { engine, hasQuorum, members, failureTolerance, quorumWarnings = [] } = ensemble
+  const { engine, health, hasQuorum, members, failureTolerance, quorumWarnings = [] } = ensemble
   if (members.some(({ notReady }) => notReady === 'WRITES_STOPPED')) {
     const summary = 'Writes are stopped for a merge of the partition groups.'
     return { label: 'Writes stopped', tone: 'danger', summary }
   }
   const warnings = members.flatMap(({ dataWarnings = [] }) => dataWarnings.slice(0, 1))
-  const problems = [...problemsOf(ensemble), ...warnings, ...quorumWarnings]
+  const shortages = members.flatMap(({ resourceWarnings = [] }) => resourceWarnings)
+  const problems = [...problemsOf(ensemble), ...warnings, ...shortages, ...quorumWarnings]
   if (members.some(({ role, notReady }) => role === 'leader' && notReady === 'COMMITS_STALLED')) {
     const summary = ['No write is being committed.', ...problems].join(' ')
     return { label: 'Writes stalled', tone: 'danger', summary }
   }
   if (engine === 'standalone') {
-    if (hasQuorum && problems.length > 0)
+    if (health === 'degraded')
       return { label: 'Degraded', tone: 'warning', summary: problems.join(' ') }
-    return members.every(({ role }) => isServing(role))
+    return health === 'healthy'
       ? {
           label: 'Serving',
           tone: 'good',
@@ -96,9 +97,9 @@ export function healthOf(ensemble: Ensemble): Health {
       : [`Failure tolerance: ${failureTolerance}.`]),
     ...problems,
   ].join(' ')
-  if (serving + unknown < members.length || problems.length > 0)
+  if (health === 'degraded' || quorumWarnings.length > 0)
     return { label: 'Degraded', tone: 'warning', summary }
-  return { label: unknown === 0 ? 'Healthy' : 'In quorum', tone: 'good', summary }
+  return { label: health === 'healthy' ? 'Healthy' : 'In quorum', tone: 'good', summary }
 }
 
 /** Sentences about what the members' roles do not show. */

@@ -14,6 +14,13 @@ export const memberRoleSchema = z.enum([
 ])
 export type MemberRole = z.infer<typeof memberRoleSchema>
 
+const ensembleHealthSchema = z
+  .enum(['healthy', 'unconfirmed', 'degraded', 'no-quorum'])
+  .describe(
+    'By the rules of `quorate status`. `unconfirmed`: no problem is known, but the role of some member is unknown.',
+  )
+export type EnsembleHealth = z.infer<typeof ensembleHealthSchema>
+
 const historySchema = z.object({
   serverIds: z.array(z.number()).describe('The servers that are known to have this history.'),
   lastZxid: z.string().nullable().describe('In hexadecimal with 0x.'),
@@ -51,6 +58,10 @@ export const ensembleMemberSchema = z.object({
     .describe(
       'Its replicas that stay out because other servers have another history. Group 0 is the root group, or the only one. Absent if there are none.',
     ),
+  resourceWarnings: z
+    .array(z.string())
+    .optional()
+    .describe('Present if it is short of memory or disk space.'),
   repairWarning: z.string().optional().describe('Present if it has been repaired more than once.'),
   problem: z.string().nullable().describe('Why values of this member are unknown.'),
 })
@@ -59,6 +70,7 @@ export type EnsembleMember = z.infer<typeof ensembleMemberSchema>
 export const ensembleSchema = z.object({
   serverId: z.number().describe('The server that answers.'),
   engine: z.enum(['standalone', 'zab', 'raft', 'paxos']),
+  health: ensembleHealthSchema,
   hasQuorum: z.boolean().describe('Whether the answering server is part of a quorum.'),
   leaderId: z.number().nullable(),
   epoch: z.number().nullable(),

@@ -1,7 +1,6 @@
 /** Combines what this server knows of the members with the results of probes. Its own knowledge comes first. */
 import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
-import { zxidLag } from '@quorate/server/four-letter-words/probe-member'
 import type { ServerOperations } from '@quorate/server/server-operations'
 import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
 import { weakPointsOf } from '@quorate/consensus/quorum/weak-points'
@@ -9,9 +8,18 @@ import { isStorageCode } from '@quorate/server/four-letter-words/answer'
 import { describeDataProblem, describeRepairs } from '@quorate/server/monitoring/data-problems'
 import { historyReportOf } from '@quorate/server/monitoring/two-histories'
 import type { AdminContext } from '../../admin-context.ts'
+import {
+  isServing,
+  judgeEnsemble,
+  type ObservedMember,
+  resourceWarningsOf,
+} from '../../health/ensemble-health.ts'
 import type { Ensemble, EnsembleMember } from '../contract/ensemble.ts'
 import { memberIdsOf } from './member-poll.ts'
 import { clientAddressOf, type MemberProbes, type ProbeResult } from './member-probes.ts'
+
+/** The zxids of other members are up to a few seconds old, so only the leader's report of a slow member counts as lagging. */
+const lagMax = Infinity
 
 export function ensembleView(
   context: AdminContext,
@@ -19,38 +27,22 @@ export function ensembleView(
   probes: MemberProbes,
 ): Ensemble {
   const { diagnosis, inspection } = operations
-  const { serverId, membership, replica } = inspection
+  const { serverId, membership, health } = inspection
   const { leadership } = diagnosis.events
-  const { health } = inspection
-  const known = diagnosis.knownRoles()
-  const status = replica.engineStatus()
-  const isLeader = leadership?.leaderId === serverId
-  const leaderProbe = leadership && !isLeader ? probes.resultOf(leadership.leaderId) : undefined
-  const confirmed = leaderProbe?.role === 'leader' ? leaderProbe : undefined
-  const leaderZxid = isLeader ? replica.lastZxid : confirmed?.zxid
+  const observed = observeMembers(operations, probes)
+  const judgement = judgeEnsemble(observed, lagMax)
+  const slowIds = observed.flatMap(({ laggingIds = [] }) => laggingIds)
 
-  const zxidOf = (id: number): Zxid | undefined => {
-    if (id === serverId) return status && (confirmed?.ownZxid ?? replica.lastZxid)
-    const learner = isLeader ? status?.learners.find((it) => it.serverId === id) : undefined
-    // A follower acknowledges a transaction before it is committed.
-    if (learner?.isFed === true && !learner.isObserver && learner.ackedZxid > 0)
-      return Math.min(learner.ackedZxid, replica.lastZxid)
-    return probes.resultOf(id)?.zxid
-  }
-
-  const memberOf = (id: number): EnsembleMember => {
+  const memberOf = (observation: Observation, at: number): EnsembleMember => {
+    const { id, role, zxid } = observation
     const isSelf = id === serverId
     const member = membership?.memberById.get(id)
     const probe = probes.resultOf(id)
-    const role = known.get(id) ?? diagnosis.roles.roleOf(id, performance.now())
-    const isInQuorum = role === 'leader' || role === 'follower' || role === 'observer'
-    const zxid = isSelf || isInQuorum || role === 'read-only' ? zxidOf(id) : undefined
     const server = isSelf ? context.server() : undefined
     const address =
       (member && clientAddressOf(member)) ?? (server && { host: server.address, port: server.port })
-    const isLagging = (isLeader ? health : confirmed)?.laggingIds?.includes(id) === true
-    const code = (isSelf ? health : probe)?.notReady ?? (isLagging ? 'LAGGING' : null)
-    const hasLag = isInQuorum && zxid !== undefined && leaderZxid !== undefined
+    const code = observation.notReady ?? (slowIds.includes(id) ? 'LAGGING' : null)
+    const resourceWarnings = resourceWarningsOf(observation, `${id}`)
     return {
       id,
       isSelf,
@@ -60,27 +52,75 @@ export function ensembleView(
       address: shownAddressOf(member),
       consoleUrl: context.admin.memberUrls?.get(id) ?? null,
       zxid: zxid === undefined ? null : `0x${formatZxid(zxid)}`,
-      lag: hasLag ? zxidLag(leaderZxid, zxid) : null,
+      lag: leadership === undefined ? null : (judgement.members[at]!.lag ?? null),
       connections: isSelf ? inspection.connectionCount : (probe?.connectionCount ?? null),
-      notReady: isInQuorum || role === 'standalone' || isStorageCode(code) ? code : null,
+      notReady: isServing(role) || isStorageCode(code) ? code : null,
       ...dataWarningsOf(id, isSelf ? health : probe),
+      ...(resourceWarnings.length > 0 && { resourceWarnings }),
       problem: probe?.problem ?? null,
     }
   }
 
   const weakPoints = weakPointsOf(membership)
+  const hasQuorum =
+    leadership !== undefined || diagnosis.knownRoles().get(serverId) === 'standalone'
   return {
     serverId,
     engine: membership === undefined ? 'standalone' : (context.config.ensemble?.consensus ?? 'zab'),
-    hasQuorum: leadership !== undefined || known.get(serverId) === 'standalone',
+    health: judgement.health,
+    hasQuorum,
     leaderId: leadership?.leaderId ?? null,
     epoch: leadership?.epoch ?? null,
-    failureTolerance: health.failureTolerance ?? confirmed?.failureTolerance ?? null,
+    failureTolerance: judgement.failureTolerance ?? null,
     ...(weakPoints.isAvoidable && { quorumWarnings: [...weakPoints.sentences] }),
-    unavailableGroups: inspection.unavailableGroupCount ?? 0,
-    degradedGroups: health.degradedGroupCount ?? confirmed?.degradedGroupCount ?? null,
-    members: memberIdsOf(operations).map(memberOf),
+    unavailableGroups: judgement.unavailableGroupCount,
+    degradedGroups: judgement.degradedGroupCount ?? null,
+    members: observed.map(memberOf),
   }
+}
+
+type Observation = ObservedMember & { readonly id: number }
+
+function observeMembers(operations: ServerOperations, probes: MemberProbes): Observation[] {
+  const { diagnosis, inspection } = operations
+  const { serverId, replica, health } = inspection
+  const leaderId = diagnosis.events.leadership?.leaderId
+  const known = diagnosis.knownRoles()
+  const status = replica.engineStatus()
+  const isLeader = leaderId === serverId
+  const leaderProbe = leaderId === undefined || isLeader ? undefined : probes.resultOf(leaderId)
+  const confirmed = leaderProbe?.role === 'leader' ? leaderProbe : undefined
+
+  const zxidOf = (id: number): Zxid | undefined => {
+    if (id === serverId) return status && (confirmed?.ownZxid ?? replica.lastZxid)
+    if (id === leaderId) return confirmed?.zxid
+    const learner = isLeader ? status?.learners.find((it) => it.serverId === id) : undefined
+    // A follower acknowledges a transaction before it is committed.
+    if (learner?.isFed === true && !learner.isObserver && learner.ackedZxid > 0)
+      return Math.min(learner.ackedZxid, replica.lastZxid)
+    return probes.resultOf(id)?.zxid
+  }
+
+  return memberIdsOf(operations).map((id) => {
+    const isSelf = id === serverId
+    const role = known.get(id) ?? diagnosis.roles.roleOf(id, performance.now())
+    const report = isSelf ? health : probes.resultOf(id)
+    // Only this server and its own leader speak for the ensemble.
+    const figures = isSelf ? health : id === leaderId ? confirmed : undefined
+    return {
+      id,
+      role,
+      zxid: isSelf || isServing(role) || role === 'read-only' ? zxidOf(id) : undefined,
+      notReady: report?.notReady,
+      dataProblems: report?.dataProblems,
+      memory: report?.memory,
+      disk: report?.disk,
+      laggingIds: id === leaderId ? figures?.laggingIds : undefined,
+      failureTolerance: figures?.failureTolerance,
+      degradedGroupCount: figures?.degradedGroupCount,
+      unavailableGroupCount: isSelf ? inspection.unavailableGroupCount : undefined,
+    }
+  })
 }
 
 function dataWarningsOf(

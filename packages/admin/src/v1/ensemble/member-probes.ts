@@ -24,6 +24,8 @@ export interface ProbeResult extends Pick<
   | 'degradedGroupCount'
   | 'dataProblems'
   | 'repairCount'
+  | 'memory'
+  | 'disk'
 > {
   readonly role: ObservedRole
   readonly version?: string
