@@ -4,14 +4,13 @@ import type { ServerConfig } from '@quorate/config/server-config'
 import type { ServerMetrics } from '@quorate/server/monitoring/server-metrics'
 import type { ServerOperations } from '@quorate/server/server-operations'
 import type { AdminContext } from '../admin-context.ts'
-import { type ReleasedReading, releasedReading } from '../compat/released-reading.ts'
 
 export type MetricsContext = Pick<
   AdminContext,
   'config' | 'operations' | 'httpsExpiresAtMs' | 'eventLoopDelays'
 >
 
-export interface Reading extends ReleasedReading {
+export interface Reading {
   readonly config: ServerConfig
   /** Undefined while the server loads its data. */
   readonly inspection: ServerOperations['inspection'] | undefined
@@ -22,11 +21,11 @@ export interface Reading extends ReleasedReading {
 
 export function takeReading(context: MetricsContext): Reading {
   const operations = context.operations()
-  return Object.assign(releasedReading(operations), {
+  return {
     config: context.config,
     inspection: operations?.inspection,
     metrics: operations?.metrics,
     eventLoopDelays: context.eventLoopDelays(),
     httpsExpiresAtMs: context.httpsExpiresAtMs(),
-  })
+  }
 }

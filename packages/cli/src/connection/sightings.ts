@@ -17,7 +17,7 @@ export interface Sighting {
   readonly address: HostPort
   readonly probe: MemberProbe
   readonly listing?: AdminListing | undefined
-  /** Apache ZooKeeper and Quorate up to 0.7.0 do not name themselves. */
+  /** Apache ZooKeeper does not name itself. */
   readonly id?: number | undefined
 }
 

@@ -79,7 +79,7 @@ async function mayAffectOthers(zk: Client, path: string): Promise<boolean> {
 async function outcomeOf(zk: Client, path: string): Promise<ForgetReply> {
   let reply = await askToForget(zk, path).catch((error: ZooKeeperError) => {
     const message =
-      'The server runs an earlier release or Apache ZooKeeper, is read-only, or has its history turned off. Upgrade it, or pass another --server. Nothing was forgotten.'
+      'The server runs Apache ZooKeeper, is read-only, or has its history turned off. Pass another --server. Nothing was forgotten.'
     throw error.code === 'Unimplemented' ? new ScriptError('FORGET_REFUSED', message) : error
   })
   while (reply.code === 'pending') reply = await delay(50).then(() => askToForget(zk, path))

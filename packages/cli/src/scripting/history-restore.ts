@@ -68,7 +68,7 @@ async function overwrite(
     const stat = await setAtVersion(zk, { path, data, version }, wanted, limits)
     if (stat !== undefined) return stat
     warn(
-      `${path} cannot get version ${wanted}. That needs ADMIN, and a leader newer than Quorate 0.7.0. ${versionRisk}`,
+      `${path} cannot get version ${wanted}. That needs ADMIN, and a leader that is not Apache ZooKeeper. ${versionRisk}`,
     )
   }
   return await zk.set(path, data, { version })

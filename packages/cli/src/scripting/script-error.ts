@@ -10,7 +10,7 @@ export type ScriptErrorCode =
   | 'VALUE_EMPTY'
   /** No value is retained for that zxid. Choose one from `quorate history`. */
   | 'VALUE_NOT_RETAINED'
-  /** `quorate history --forget` changed nothing, for example because a member runs an earlier release. */
+  /** `quorate history --forget` changed nothing, for example because a member runs Apache ZooKeeper. */
   | 'FORGET_REFUSED'
   /** After `quorate history --forget`, some server may still show the earlier values. Repeat the command when all members are up. */
   | 'FORGET_UNCONFIRMED'

@@ -3,7 +3,7 @@
  * the server, which connects, reloads and sends the outcome. Other users cannot predict the socket's name or connect to it, and the server
  * ignores their sockets.
  *
- * The signal is SIGURG, because its default action is to do nothing: a wrong process or an earlier release survives it. SIGHUP would stop a
+ * The signal is SIGURG, because its default action is to do nothing: a wrong process survives it. SIGHUP would stop a
  * server on a terminal, and a closed terminal would make one under nohup apply a half-edited file.
  */
 import { randomUUID } from 'node:crypto'
@@ -80,7 +80,7 @@ export async function reloadProcess(pid: number, timeoutMs: number): Promise<Rel
       )
     const problem =
       problemByCode[code] ??
-      'It did not answer. Check that it is a Quorate server of 0.6.0 or later, and run the command in its container, if it has one.'
+      'It did not answer. Check that it is a Quorate server, and run the command in its container, if it has one.'
     return failedReload('RELOAD_UNANSWERED', problem)
   } finally {
     listener.close()

@@ -507,9 +507,8 @@ test('another member supplies the values that the connected one lacks', async (t
   assert.equal(await client.get('/o', { read: 'linearizable' }), '/o')
 })
 
-test('a server of an earlier release serves only --to-time', async (t) => {
-  const state = await plant('/v', '/v/a')
-  const time = await mark()
+test('a server whose pages lack their extent is refused', async (t) => {
+  await plant('/v', '/v/a')
   await remove('/v')
   t.mock.method(
     HistoryPages.prototype,
@@ -518,10 +517,7 @@ test('a server of an earlier release serves only --to-time', async (t) => {
       return page.call(this, { ...request, wanted: undefined })
     },
   )
-  await refused(/earlier release/, '/v', '--deleted')
-  await refused(/earlier release/, '/v', '--to-zxid', '1')
-  await undone(0, '/v', '--to-time', time)
-  await assertState(zk, '/v', state)
+  await refused(/unsupported release/, '/v', '--deleted')
 })
 
 test('a limit refuses a larger undo', async () => {

@@ -66,9 +66,7 @@ export class HistoryPages {
       } catch (error) {
         if (hasCode(error, 'NoAuth')) throw historyDenied(path)
         if (hasCode(error, 'Unimplemented'))
-          throw notCovered(
-            'The server has its history turned off, or is Apache ZooKeeper or an earlier release',
-          )
+          throw notCovered('The server has its history turned off, or is Apache ZooKeeper')
         const isLost =
           hasCode(error, 'ConnectionLoss') ||
           hasCode(error, 'SessionExpired') ||
@@ -119,8 +117,6 @@ export class HistoryPages {
       (changes, page, group) => {
         const { extent } = page
         const zxid = zxidByGroup?.get(group)
-        if (zxidByGroup && !extent && (this.options.deleted || this.options.toZxid !== undefined))
-          throw earlierRelease()
         for (const it of changes) {
           if (zxid === undefined ? (it.timeMs ?? Infinity) <= timeMs : it.zxid <= zxid) continue
           earliestMs = Math.min(earliestMs, (it.timeMs ?? Infinity) - 1)
@@ -158,12 +154,5 @@ export function gapError(fromMs: number, timeMs: number): UndoError {
       ? `The retained history covers only the times from ${formatTime(fromMs)} until now`
       : 'A part of the retained history is unavailable on this server',
     'Another --server may reach further back. To use backups, pass --from BACKUP_DIR',
-  )
-}
-
-export function earlierRelease(): UndoError {
-  return notCovered(
-    'The server is of an earlier release, which supports neither --deleted nor --to-zxid',
-    'Pass only --to-time, or an upgraded --server',
   )
 }

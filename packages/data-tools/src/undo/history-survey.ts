@@ -6,13 +6,7 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { parentOf } from '@quorate/protocol/client/path-relations'
 import { BurstFinder } from './delete-bursts.ts'
 import { halfDeleted, isSweep, joinBursts, likeliest, retryMsMax, type Run } from './delete-runs.ts'
-import {
-  type Change,
-  earlierRelease,
-  gapError,
-  type HistoryPages,
-  type Point,
-} from './history-pages.ts'
+import { type Change, gapError, type HistoryPages, type Point } from './history-pages.ts'
 import type { Client } from './node-states.ts'
 import { denied, notCovered } from './undo-error.ts'
 import type { Deletion } from './undo-report.ts'
@@ -140,19 +134,16 @@ export async function surveyHistory(
   const isByTime = !deleted && toZxid === undefined
   const sinceMs = isByTime ? toTimeMs! : fromMs
   const byGroup = new Map<number, GroupSurvey>()
-  let isEarlierRelease = false
   let isDenied = false
   const gapMs = await pages.walk({ sinceMs, wanted: [] }, (changes, page, id) => {
-    if (page.extent === undefined) return (isEarlierRelease = true)
+    if (page.extent === undefined)
+      throw notCovered('The server runs an unsupported release', 'Pass an upgraded --server')
     isDenied ||= page.isDenied
     if (!byGroup.has(id)) byGroup.set(id, new GroupSurvey(request, page))
     const covered = changes.filter(({ timeMs }) => timeMs! > fromMs)
     return byGroup.get(id)!.add(covered, page)
   })
   const isPartitioned = byGroup.size > 1
-  if (isEarlierRelease && !isByTime) throw earlierRelease()
-  if (isEarlierRelease)
-    return { runs: [], run: undefined, point: { timeMs: sinceMs }, isPartitioned, warnings: [] }
   if (gapMs !== undefined && (isByTime || gapMs <= sinceMs)) throw gapError(gapMs, sinceMs)
   if (gapMs !== undefined) return await surveyHistory(pages, request, gapMs)
   const groups = [...byGroup.values()]

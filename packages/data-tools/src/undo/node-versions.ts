@@ -9,7 +9,7 @@ import { UserRights } from './interim-acl.ts'
 import type { Client, NodeState } from './node-states.ts'
 import { bytesOf, createOf, raising, type RequestLimits } from './undo-batches.ts'
 
-export const olderLeader = 'the leader is Apache ZooKeeper, or Quorate 0.7.0 or earlier'
+export const olderLeader = 'the leader is Apache ZooKeeper'
 export const versionRisk = 'Restart the applications that remember versions, such as Kafka.'
 
 const probedCountMax = 500

@@ -5,11 +5,11 @@ import { HttpError } from '../../http-error.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 
 export type MemberCheckErrorCode =
-  /** 409: grants cannot be enforced, because a member runs Apache ZooKeeper or an earlier release, or does not answer. Upgrade, start or remove it. */
+  /** 409: grants cannot be enforced, because a member runs Apache ZooKeeper or does not answer. Migrate, start or remove it. */
   'MEMBERS_CANNOT_ENFORCE'
 
 const problems: Readonly<Record<NoAnswer, string>> = {
-  unsupported: 'runs Apache ZooKeeper or an earlier release of Quorate: upgrade or remove it',
+  unsupported: 'runs Apache ZooKeeper: migrate or remove it',
   unreachable: 'is down or runs Apache ZooKeeper: start it with this release, or remove it',
   silent: 'did not answer: check it and try again, or remove it',
 }

@@ -16,13 +16,12 @@ const warningByState = {
   silent: 'has not confirmed the change. Its clients keep their access until it catches up.',
   unreachable:
     'cannot be reached. If it is down, it applies the change when it returns. If it runs Apache ZooKeeper, it checks no passwords, revocations or grants.',
-  unsupported:
-    'checks no passwords, revocations or grants, because it runs Apache ZooKeeper or an earlier release of Quorate.',
+  unsupported: 'checks no passwords, revocations or grants, because it runs Apache ZooKeeper.',
 }
 
 /** Never rejects. */
 export async function awaitReview(operations: ServerOperations, subject?: string): Promise<Review> {
-  const { zxid, rules } = operations.inspection.access.policy
+  const { zxid } = operations.inspection.access.policy
   const question = {
     type: 'access-review',
     subjectHash: subject && subjectHashOf(subject),
@@ -32,22 +31,15 @@ export async function awaitReview(operations: ServerOperations, subject?: string
     for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, 200)) {
       const answer = await Promise.race([late, askMember(operations, serverId, question)])
       if (typeof answer === 'string') return `Server ${serverId} ${warningByState[answer]}`
-      if (answer.reviewedZxid >= zxid) return { ...answer, serverId }
+      if (answer.reviewedZxid >= zxid) return answer
       await delay(pauseMs)
     }
   }
   const results = await Promise.all(memberIdsOf(operations).map(follow))
   const answers = results.filter((it) => typeof it !== 'string')
   const ids = new Set(answers.flatMap((it) => it.sessionIds))
-  const hasStarts = [...rules.users, ...rules.grants].some((it) => 'since' in it)
-  const older = answers
-    .filter(({ knowsStarts }) => hasStarts && !knowsStarts)
-    .map(
-      ({ serverId }) =>
-        `Server ${serverId} runs an earlier release, in which a grant opens the whole history. Upgrade it, and change no users or grants through it.`,
-    )
   return {
-    warnings: [...results.filter((it) => typeof it === 'string'), ...older],
+    warnings: results.filter((it) => typeof it === 'string'),
     sessionIds: Array.from(ids, (id) => BigInt(id) as SessionId),
   }
 }

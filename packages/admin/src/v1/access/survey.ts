@@ -46,8 +46,7 @@ export async function surveyMembers(
       const question = { type: 'access-survey', patch, after } as const
       const page = await Promise.race([late, askMember(operations, serverId, question)])
       if (typeof page === 'string') {
-        const reason =
-          page === 'unsupported' ? 'runs Apache ZooKeeper or an earlier release' : 'did not answer'
+        const reason = page === 'unsupported' ? 'runs Apache ZooKeeper' : 'did not answer'
         return gaps.add(`Server ${serverId} ${reason}, so its clients may be missing.`)
       }
       for (const it of page.omissions) gaps.add(`Ephemeral nodes may be missing, because ${it}.`)

@@ -46,7 +46,7 @@ export type ServerProfile = z.infer<typeof serverProfileSchema>
 
 export const serverEntrySchema = z.object({
   id: z.number(),
-  version: z.string().nullable().describe('Such as `Quorate 0.8.0` or `ZooKeeper 3.9.4`.'),
+  version: z.string().nullable().describe('Such as `Quorate 0.9.0` or `ZooKeeper 3.9.4`.'),
   profile: serverProfileSchema.nullable(),
   problem: z.string().nullable().describe('Why there is no profile.'),
 })

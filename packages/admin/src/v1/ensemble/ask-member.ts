@@ -106,7 +106,6 @@ const schemas = {
   }),
   'access-review': z.object({
     reviewedZxid: z.number(),
-    knowsStarts: z.boolean().optional(),
     sessionIds: z.array(sessionSchema.shape.id),
   }),
   'watch-counts': z.object({

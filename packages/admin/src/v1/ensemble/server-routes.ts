@@ -57,6 +57,6 @@ function withoutProfile(id: number, probe: ProbeResult | undefined): ServerEntry
   }
   const own = /quorate[- ]([^\s,]+)/.exec(announced)?.[1]
   const version = own === undefined ? `ZooKeeper ${announced.split('-', 1)[0]}` : `Quorate ${own}`
-  const problem = `This server runs ${version}, and has not reported more. That needs Quorate 0.9.0 or later, and a link to its quorum port.`
+  const problem = `This server runs ${version}, and has not reported more. That needs Quorate, and a link to its quorum port.`
   return { id, version, profile: null, problem }
 }

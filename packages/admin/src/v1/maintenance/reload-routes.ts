@@ -21,7 +21,7 @@ const outcomeByNoAnswer: Readonly<Record<NoAnswer, ReloadOutcome>> = {
   ),
   unsupported: failedReload(
     'RELOAD_UNSUPPORTED',
-    'Apache ZooKeeper, Quorate before 0.6.0 and embedded servers cannot reload. Restart the server instead.',
+    'Apache ZooKeeper and embedded servers cannot reload. Restart the server instead.',
   ),
 }
 

@@ -79,7 +79,7 @@ export async function endSession(
   if (endingId === undefined && !wasGlobal)
     throw new HttpError(404, 'NO_SESSION', `No member that answers has the live ${name}.`)
   if (leaderAnswer === 'unsupported' && wasGlobal) {
-    const message = `The leader, server ${leaderId}, cannot end ${name}: it runs Apache ZooKeeper or an earlier release of Quorate. Stop the client instead.`
+    const message = `The leader, server ${leaderId}, cannot end ${name}: it runs Apache ZooKeeper. Stop the client instead.`
     throw new HttpError(409, 'END_SESSION_UNSUPPORTED', message)
   }
   // A leader that was silent may still have received the request.

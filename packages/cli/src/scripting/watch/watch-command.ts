@@ -67,7 +67,7 @@ async function watch(watching: Watching): Promise<void> {
   } catch (cause) {
     if (!(cause instanceof ZooKeeperError) || cause.code !== 'Unimplemented') throw cause
     if (watching.options.from === undefined) return printWatch(watching)
-    const message = `--from needs a server that keeps a history of changes. This one is Apache ZooKeeper or an earlier Quorate release, or has history turned off.`
+    const message = `--from needs a server that keeps a history of changes. This one is Apache ZooKeeper, or has history turned off.`
     throw new ScriptError(cause.code, message, { cause })
   }
 }

@@ -9,7 +9,7 @@ const spanMinMs = 30_000
 
 const problems: Readonly<Record<NonNullable<MemberLoad['problem']>, string>> = {
   unreachable: 'is unreachable, or runs Apache ZooKeeper',
-  unsupported: 'runs Apache ZooKeeper or an earlier release of Quorate',
+  unsupported: 'runs Apache ZooKeeper',
   silent: 'did not answer in time',
 }
 

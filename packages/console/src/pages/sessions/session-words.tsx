@@ -61,7 +61,7 @@ export function UnaskedNotice({ ids = [] }: { readonly ids: readonly number[] | 
   return (
     <Notice title={`${ids.map((id) => serverName(id)).join(', ')} did not report any connections`}>
       A session in the state Unknown may be connected to a server that is unreachable, or that runs
-      Apache ZooKeeper or an earlier release of Quorate.
+      Apache ZooKeeper.
     </Notice>
   )
 }
