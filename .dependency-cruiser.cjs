@@ -91,6 +91,7 @@ const allow = {
 const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|partition|backup|simulator'
 // Only the factory may import from an engine's folder.
 const engines = ['standalone', 'zab', 'raft', 'paxos']
+const apiClient = '^packages/admin/src/v1/client/'
 const server = '^packages/server/src'
 // The server, the entry point of its threads, and the facade for the admin server.
 const serverRoots = `${server}/(server|server-operations|partitions/group-worker)\\.ts`
@@ -112,10 +113,11 @@ module.exports = {
       to: { dependencyTypes: ['core'] },
     },
     {
-      name: 'console-imports-only-types',
+      // The client of the JSON API runs in the browser and in every command, so it must not load the schemas or the server.
+      name: 'console-and-api-client-import-only-types-of-the-rest',
       severity: 'error',
-      from: { path: '^packages/console/src' },
-      to: { path: '^packages/admin/', dependencyTypesNot: ['type-only'] },
+      from: { path: ['^packages/console/src', apiClient] },
+      to: { path: '^packages/admin/', pathNot: apiClient, dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'core-imports-no-feature',
