@@ -1,7 +1,7 @@
 /** Preloaded into a server. SIGUSR2 blocks its event loop with work that reports progress, and SIGWINCH with an endless loop. */
 
 const built = import.meta.resolve('../../dist/event-loop/progress.js')
-const { progressed } = (await import(built)) as { readonly progressed: Platform }
+const { progressed } = (await import(built)) as { readonly progressed: () => void }
 
 process.on('SIGUSR2', () => {
   const untilMs = performance.now() + 2_500
