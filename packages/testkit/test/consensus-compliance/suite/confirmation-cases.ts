@@ -34,7 +34,7 @@ export const confirmationCases: readonly CaseDefinition[] = [
       const { leader, learners } = ensemble
       leader.confirm()
       ensemble.step()
-      ensemble.crash(learners[0]!)
+      ensemble.crash(learners[0])
       ensemble.runUntil('the leadership is confirmed', () => leader.confirmations === 1)
       leader.confirm()
       ensemble.runUntil('the leadership is confirmed', () => leader.confirmations === 2)
@@ -58,7 +58,7 @@ export const confirmationCases: readonly CaseDefinition[] = [
         const [friend, ...others] = ensemble.learners
         for (const other of others) {
           ensemble.cut(deposed, other)
-          ensemble.cut(friend!, other)
+          ensemble.cut(friend, other)
         }
         const { epochMax } = ensemble.agreement
         // The leader keeps asking, and ObservedServer checks each answer.

@@ -37,7 +37,7 @@ export const durabilityCases: readonly CaseDefinition[] = [
       for (const place of [0, 1, 2]) {
         const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
         ensemble.startAll()
-        const slow = ensemble.servers[place]!
+        const slow = ensemble.servers[place]
         ensemble.holdDisk(slow)
         const text = ensemble.leader.submit()
         ensemble.runUntil('a quorum delivers it', () =>
@@ -69,7 +69,7 @@ export const durabilityCases: readonly CaseDefinition[] = [
     name: 'the memory of a proposal may be used again, however far a learner lags',
     shape: { voters: [1, 2, 3] },
     run(ensemble) {
-      const away = ensemble.learners[0]!
+      const away = ensemble.learners[0]
       ensemble.crash(away)
       for (let count = 0; count < 5; count++) ensemble.leader.submit()
       ensemble.runUntilCaughtUp(ensemble.servers.filter((it) => it !== away))

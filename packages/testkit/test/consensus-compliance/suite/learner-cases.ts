@@ -81,7 +81,7 @@ export const learnerCases: readonly CaseDefinition[] = [
           { scheme: 'digest', id: 'a:b' },
         ],
       }
-      const learner = ensemble.learners[0]!
+      const learner = ensemble.learners[0]
       let come: unknown
       ensemble.leader.onForwarded = (from, { body, ...rest }) => {
         come = { from: from.serverId, ...rest, body: [...body] }
@@ -111,7 +111,7 @@ export const learnerCases: readonly CaseDefinition[] = [
     name: 'a learner gets the leader’s answer on whether a session is alive',
     shape: { voters: [1, 2, 3] },
     run(ensemble) {
-      const learner = ensemble.learners[0]!
+      const learner = ensemble.learners[0]
       learner.learning.revalidate(2n as SessionId, 1_000)
       learner.learning.revalidate(3n as SessionId, 1_000)
       ensemble.runUntil('both are answered', () => learner.revalidations.length === 2)

@@ -47,7 +47,7 @@ export const livenessCases: readonly CaseDefinition[] = [
         ensemble.startAll()
         const { leader, learners } = ensemble
         const { epochMax } = ensemble.agreement
-        const smaller = [leader, learners[0]!]
+        const smaller = [leader, learners[0]]
         const larger = learners.slice(1)
         for (const a of smaller) for (const b of larger) ensemble.cut(a, b)
         const lost = leader.submit()

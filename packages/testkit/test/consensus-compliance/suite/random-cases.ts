@@ -50,7 +50,7 @@ function runAtRandom(engine: EngineUnderTest, voterCount: number, seed: number):
 
 function injectFault(ensemble: ObservedEnsemble, random: () => number): void {
   const pick = (): ObservedServer =>
-    ensemble.servers[Math.floor(random() * ensemble.servers.length)]!
+    ensemble.servers[Math.floor(random() * ensemble.servers.length)]
   const a = pick()
   const b = pick()
   const chance = random()

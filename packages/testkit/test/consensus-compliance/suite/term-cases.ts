@@ -42,13 +42,13 @@ export const termCases: readonly CaseDefinition[] = [
     shape: { voters: [1, 2, 3] },
     run(ensemble) {
       for (let round = 0; round < 9; round++) {
-        const behind = ensemble.servers[round % 3]!
+        const behind = ensemble.servers[round % 3]
         ensemble.crash(behind)
         const others = ensemble.servers.filter((it) => it !== behind)
         ensemble.runUntilServing(others)
         ensemble.runUntilDelivered(ensemble.leader.submit(), others)
         // One of the two servers that have it crashes as the third restarts.
-        ensemble.crash(others[round % 2]!)
+        ensemble.crash(others[round % 2])
         ensemble.start(behind)
         ensemble.runUntilServing(ensemble.servers.filter((it) => it.isUp))
         ensemble.startAll()
@@ -99,7 +99,7 @@ export const termCases: readonly CaseDefinition[] = [
     name: 'calls on a learner’s ended term have no effect',
     shape: { voters: [1, 2, 3] },
     run(ensemble) {
-      const learner = ensemble.learners[0]!
+      const learner = ensemble.learners[0]
       const old = learner.learning
       ensemble.isolate(learner)
       ensemble.runUntil('the server ends its term', () => learner.term === undefined)
