@@ -108,9 +108,10 @@ const bundles = [
   'packages/cli/bin',
   'scripts/assemble-libraries.ts',
   'scripts/bundle.ts',
+  'scripts/bundled-libraries.ts',
   source('cli', 'commands.ts exports main.ts'),
 ]
-const tarballs = [bundles, 'scripts/pack.ts', 'scripts/package-tarballs.ts', 'scripts/prepare']
+const tarballs = [bundles, 'scripts/application-package.ts', 'scripts/pack.ts', 'scripts/package-tarballs.ts', 'scripts/prepare']
 const packaging = [
   bundles,
   'deploy/package',
@@ -222,7 +223,7 @@ const table: Readonly<Record<string, Paths>> = {
   'long/partitions': [simulation, source('partition')],
   'long/probes': simulation,
   'long/publish-containers': [chart, 'scripts/packaging', 'scripts/publishing'],
-  'long/publish-npm': [tarballs, 'scripts/application-package.ts', 'scripts/publishing'],
+  'long/publish-npm': [tarballs, 'scripts/publishing'],
   'long/rpm': packaging,
   'long/runbooks': [maintenance, source('cli', 'recover'), source('data-tools', 'convert recover'), 'docs/operations', 'docs/security'],
   'long/service': [source('cli', 'debug server'), source('config', 'sources'), 'deploy/package', 'deploy/systemd'],

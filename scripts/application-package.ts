@@ -5,6 +5,8 @@
  * 1. A loader that can `require` an ES module gets the ES modules either way, so each class exists once. Others, such as Jest, get CommonJS.
  * 2. The declarations exist once, as CommonJS, which both kinds of module can import.
  * 3. Each entry point is a file at the package's root, where resolvers that ignore `exports` look for it.
+ * 4. Only the documented entry points exist. The test kit imports the client's classes through those, and has its own copy of the
+ *    client's files that it imports by path.
  */
 import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
@@ -16,9 +18,8 @@ import {
   withRealTime,
   workerModules,
 } from './assemble-libraries.ts'
-import { type Manifest, manifestOf, readText, rootDirectory } from './repository.ts'
-
-const root = JSON.parse(readText('package.json')) as Manifest
+import { externalLibraries, librariesIn, licenseTexts } from './bundled-libraries.ts'
+import { librariesOf, type Manifest, manifestOf, readText, rootDirectory } from './repository.ts'
 
 const specifierByEntry: Readonly<Record<string, string>> = {
   index: '@quorate/client',
@@ -26,12 +27,6 @@ const specifierByEntry: Readonly<Record<string, string>> = {
   client: '@quorate/client',
   core: '@quorate/client/core',
   recipes: '@quorate/recipes',
-  // The other tarballs import these, and so share the application's classes.
-  internal: '@quorate/client/internal',
-  'internal-core': '@quorate/client/internal-core',
-  'internal-time': '@quorate/client/internal-time',
-  'internal-tls': '@quorate/client/internal-tls',
-  'internal-recipes': '@quorate/recipes/internal',
 }
 
 export async function writeClientPackage(directory: string): Promise<void> {
@@ -39,7 +34,7 @@ export async function writeClientPackage(directory: string): Promise<void> {
     out,
     in: compiledModule(name),
   }))
-  await writeBundle(directory, entries)
+  await writeBundle(directory, entries, { libraries: [], entryOf: () => undefined })
   const modules = entries.map((entry) => entry.in)
   for (const [file, text] of relocatedFiles(modules, ['.d.ts'])) write(join(directory, file), text)
   for (const entry of entries) writeTypes(join(directory, entry.out), `./${targetOf(entry.in)}`)
@@ -66,7 +61,8 @@ export async function writeTestkitPackage(directory: string): Promise<void> {
     in: it,
     out: basename(it, '.js'),
   }))
-  await writeBundle(directory, entries, inClientPackage)
+  const externals = { libraries: externalLibraries, entryOf: inClientPackage }
+  const bundled = await writeBundle(directory, entries, externals)
   for (const [file, text] of relocatedFiles([index], ['.d.ts'], inClientPackage))
     write(join(directory, file), text)
   writeTypes(join(directory, 'index'), `./${targetOf(index)}`)
@@ -75,32 +71,41 @@ export async function writeTestkitPackage(directory: string): Promise<void> {
   })
 
   // Test servers take no backups and rarely export traces, and those libraries are large.
-  const needed = Object.entries(root.dependencies!).filter(
-    ([name]) => !/^(?:@aws-sdk|@opentelemetry|bytes|commander|modern-tar)/.test(name),
-  )
-  const dependencies = { '@quorate/client': root.version, ...Object.fromEntries(needed) }
+  const needed = Object.entries(librariesOf('testkit'))
+    .filter(([name]) => !/^@(?:aws-sdk|opentelemetry)\//.test(name))
+    .filter(([name]) => !bundled.includes(`node_modules/${name}`))
+  const dependencies = Object.fromEntries(needed)
   writeManifest({ directory, name: 'testkit', entries: ['index'], dependencies })
 }
 
+/** What a bundle imports instead of containing it. */
+interface Externals {
+  readonly libraries: readonly string[]
+  /** The entry point of another package that provides one of Quorate's modules. */
+  readonly entryOf: (specifier: string) => string | undefined
+}
+
+/** @returns the directories of the libraries that it contains */
 async function writeBundle(
   directory: string,
   entryPoints: { readonly in: string; readonly out: string }[],
-  externalOf?: typeof inClientPackage,
-): Promise<void> {
+  externals: Externals,
+): Promise<readonly string[]> {
   const workspaces: Plugin = {
     name: 'workspaces',
     setup(bundle) {
       bundle.onResolve({ filter: /^@quorate\// }, ({ path }) => {
-        const external = externalOf?.(path)
+        const external = externals.entryOf(path)
         return external === undefined ? undefined : { path: external, external: true }
       })
       bundle.onLoad({ filter: /\.js$/ }, ({ path }) => {
         const file = relative(rootDirectory, path).replaceAll(sep, '/')
+        if (file.includes('node_modules/')) return undefined
         return { contents: withRealTime(file, readText(file)) }
       })
     },
   }
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     absWorkingDir: rootDirectory,
     entryPoints,
     outdir: directory,
@@ -110,27 +115,23 @@ async function writeBundle(
     format: 'esm',
     platform: 'node',
     target: 'node22',
-    external: Object.keys(root.dependencies!),
+    external: [...externals.libraries],
     plugins: [workspaces],
     write: false,
+    metafile: true,
   })
   for (const { path, text } of outputFiles)
     await writeModule(join(directory, basename(path, '.mjs')), withClassNames(text))
+  const libraries = librariesIn(metafile)
+  write(join(directory, 'THIRD-PARTY-LICENSES'), licenseTexts(libraries))
+  return libraries
 }
 
 /** `@quorate/recipes` only forwards to the recipes in the client's package. */
 export async function writeRecipesPackage(directory: string): Promise<void> {
-  const targetByEntry = { index: 'recipes', internal: 'internal-recipes' }
-  for (const [entry, target] of Object.entries(targetByEntry)) {
-    await writeModule(join(directory, entry), `export * from '@quorate/client/${target}'\n`)
-    writeTypes(join(directory, entry), `@quorate/client/${target}`)
-  }
-  writeManifest({
-    directory,
-    name: 'recipes',
-    entries: Object.keys(targetByEntry),
-    dependencies: manifestOf('recipes').dependencies,
-  })
+  await writeModule(join(directory, 'index'), "export * from '@quorate/client/recipes'\n")
+  writeTypes(join(directory, 'index'), '@quorate/client/recipes')
+  writeManifest({ directory, name: 'recipes', entries: ['index'], dependencies: {} })
 }
 
 /** Restores the names of classes that esbuild renamed. Its `keepNames` would also name every closure, at a cost to each call. */
@@ -165,9 +166,10 @@ function writeTypes(stem: string, specifier: string): void {
 
 interface PackageLayout {
   readonly directory: string
-  /** The folder in `packages/` that provides the manifest, the licence and the README. */
+  /** The folder in `packages/` that provides the manifest and the README. */
   readonly name: string
   readonly entries: readonly string[]
+  /** They omit the client, because npm would ask the registry for it even if its tarball is on the same command line. */
   readonly dependencies: Manifest['dependencies']
 }
 
@@ -178,16 +180,18 @@ function writeManifest({ directory, name, entries, dependencies }: PackageLayout
   ])
   const manifest = {
     ...manifestOf(name),
+    private: undefined,
+    publishConfig: { access: 'public' },
     dependencies,
-    files: undefined,
+    devDependencies: undefined,
     type: 'commonjs',
     main: './index.js',
     types: './index.d.ts',
     exports: { ...Object.fromEntries(subpaths), './package.json': './package.json' },
   }
   write(join(directory, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
-  for (const file of ['LICENSE', 'README.md'])
-    copyFileSync(join(rootDirectory, 'packages', name, file), join(directory, file))
+  copyFileSync(join(rootDirectory, 'LICENSE'), join(directory, 'LICENSE'))
+  copyFileSync(join(rootDirectory, 'packages', name, 'README.md'), join(directory, 'README.md'))
 }
 
 /** TypeScript finds the declarations beside each file. */

@@ -1,25 +1,16 @@
 /** Bundles the web console into static files. The names in `assets/` carry a hash of their content, so browsers may cache them. */
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { build } from 'esbuild'
+import { librariesIn, licenseTexts } from './bundled-libraries.ts'
 import { rootDirectory } from './repository.ts'
 
 const consoleDirectory = join(rootDirectory, 'packages/console')
-export const bundledLibraries: readonly string[] = [
-  'preact',
-  '@preact/signals',
-  '@preact/signals-core',
-  'uplot',
-  'bytes',
-  'diff',
-  'lowlight',
-  'devlop',
-  'highlight.js',
-]
 
 /** Replaces the content of `outdir` with the console. */
 export async function buildConsole(outdir: string): Promise<void> {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: rootDirectory,
     entryPoints: [join(consoleDirectory, 'src/main.ts')],
     outdir: join(outdir, 'assets'),
     entryNames: '[name]-[hash]',
@@ -29,6 +20,7 @@ export async function buildConsole(outdir: string): Promise<void> {
     format: 'esm',
     target: ['chrome123', 'firefox124', 'safari17.5'],
     write: false,
+    metafile: true,
     logLevel: 'warning',
   })
   rmSync(outdir, { recursive: true, force: true })
@@ -43,15 +35,6 @@ export async function buildConsole(outdir: string): Promise<void> {
     if (isEntry) page = page.replace(`"${name.replace(/-\w+/, '')}"`, `"assets/${name}"`)
   }
   writeFileSync(join(outdir, 'index.html'), page)
-  writeFileSync(join(outdir, 'licenses.txt'), bundledLibraries.map(licenseOf).join('\n'))
+  writeFileSync(join(outdir, 'licenses.txt'), licenseTexts(librariesIn(metafile)))
   copyFileSync(join(consoleDirectory, 'static/favicon.svg'), join(outdir, 'favicon.svg'))
-}
-
-function licenseOf(library: string): string {
-  const directory = join(rootDirectory, 'node_modules', library)
-  const file = readdirSync(directory).find((name) => name.toUpperCase() === 'LICENSE')
-  if (file === undefined)
-    throw new Error(`${library} has no license file, so the console cannot bundle it.`)
-  const text = readFileSync(join(directory, file), 'utf8')
-  return `${library}\n\n${text.trim()}\n`
 }

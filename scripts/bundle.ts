@@ -8,6 +8,7 @@ import { build, type BuildOptions } from 'esbuild'
 import { assembleLibraries } from './assemble-libraries.ts'
 import { buildConsole } from './build-console.ts'
 import { oneCoreChunk, restoreConstants } from './bundle-speed.ts'
+import { externalLibraries, librariesIn, licenseTexts } from './bundled-libraries.ts'
 import { rootDirectory } from './repository.ts'
 import { sourceCommit } from './source-commit.ts'
 
@@ -22,6 +23,7 @@ writeFileSync(join(rootDirectory, 'packages/server/dist/monitoring/build-commit.
 rmSync(outdir, { recursive: true, force: true })
 
 const common: BuildOptions = {
+  absWorkingDir: rootDirectory,
   outdir,
   bundle: true,
   format: 'esm',
@@ -30,13 +32,14 @@ const common: BuildOptions = {
   conditions: ['source'],
   sourcemap: true,
   logLevel: 'warning',
-  external: ['@aws-sdk/client-s3'],
 }
 
 // This process counts against the server's memory budget, and the shared chunks would double its size.
-await build({
+const backupWorker = await build({
   ...common,
   entryPoints: [join(rootDirectory, 'packages/server/src/features/backup/backup-worker.ts')],
+  external: ['@aws-sdk/client-s3'],
+  metafile: true,
 })
 
 // A chunk loads in one event-loop iteration of a serving server. Entry points divide the API's schemas and routes into small chunks.
@@ -65,19 +68,7 @@ const { metafile } = await build({
     'watchdog-process': join(source, 'shadow/watchdog-process.ts'),
   },
   splitting: true,
-  external: [
-    ...common.external!,
-    '@peculiar/x509',
-    'reflect-metadata',
-    'pino',
-    'node-forge',
-    '@opentelemetry/*',
-    'fs-native-extensions',
-    '@fastify/swagger',
-    'fastify',
-    'fastify-type-provider-zod',
-    'zod',
-  ],
+  external: [...externalLibraries],
   plugins: [
     oneCoreChunk,
     {
@@ -89,9 +80,8 @@ const { metafile } = await build({
   metafile: true,
 })
 restoreConstants(metafile)
-// These libraries are bundled, because they load faster that way. Their licences must accompany them.
-for (const name of ['bytes', 'commander', 'modern-tar'])
-  cpSync(join(rootDirectory, 'node_modules', name, 'LICENSE'), join(outdir, `LICENSE-${name}`))
+const libraries = librariesIn(metafile, backupWorker.metafile)
+writeFileSync(join(outdir, 'THIRD-PARTY-LICENSES'), licenseTexts(libraries))
 
 // esbuild keeps the error of a `using` block in a `var`, so a loop that catches the error gets it again from every later iteration.
 for (const file of Object.keys(metafile.outputs).filter((name) => name.endsWith('.js'))) {

@@ -1,6 +1,6 @@
-/** Packs workspaces and their dependencies as tarballs, and installs those in a project. */
+/** Packs the published packages as tarballs, and installs those in a project. */
 import { execFile } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import {
@@ -10,8 +10,23 @@ import {
 } from './application-package.ts'
 import { type Manifest, rootDirectory } from './repository.ts'
 
+const writerByPackage = {
+  '@quorate/client': writeClientPackage,
+  '@quorate/recipes': writeRecipesPackage,
+  '@quorate/testkit': writeTestkitPackage,
+}
+
+export type PackageName = `@quorate/${'client' | 'recipes' | 'testkit'}` | 'quorate'
+
+/** The npm packages, each after those that it needs. The other workspaces are bundled into these. */
+export const publishedPackages: readonly PackageName[] = [
+  '@quorate/client',
+  '@quorate/recipes',
+  '@quorate/testkit',
+  'quorate',
+]
+
 export interface Tarball {
-  readonly workspace: string
   readonly manifest: Manifest
   readonly path: string
   readonly files: readonly string[]
@@ -19,7 +34,6 @@ export interface Tarball {
 
 /** The output of `npm pack --json` for one package. */
 interface PackReport {
-  readonly name: string
   readonly filename: string
   readonly files: readonly { readonly path: string }[]
 }
@@ -28,39 +42,43 @@ interface PackReport {
 const npmScript = process.env['npm_execpath']
 const [npm, npmArgs] = npmScript === undefined ? ['npm', []] : [process.execPath, [npmScript]]
 
-/** @param directory where the tarballs are put */
+/**
+ * Packs from a built checkout.
+ * @param directory where the tarballs are put
+ * @returns the tarballs in the order of `names`
+ */
 export async function packTarballs(
-  workspaces: readonly string[],
+  names: readonly PackageName[],
   directory: string,
 ): Promise<readonly Tarball[]> {
+  const tarballs: Tarball[] = []
+  for (const name of names) tarballs.push(await packPackage(name, directory))
+  return tarballs
+}
+
+async function packPackage(name: PackageName, directory: string): Promise<Tarball> {
+  if (name === 'quorate') return await packFolder(rootDirectory, directory)
   const staging = mkdtempSync(join(directory, 'staging-'))
   try {
-    return await packFolders(await stage(workspaces, staging), { staging, directory })
+    await writerByPackage[name](staging)
+    return await packFolder(staging, directory)
   } finally {
     rmSync(staging, { recursive: true })
   }
 }
 
-async function packFolders(
-  manifestByWorkspace: ReadonlyMap<string, Manifest>,
-  { staging, directory }: { readonly staging: string; readonly directory: string },
-): Promise<readonly Tarball[]> {
-  const folders = [...manifestByWorkspace.keys()].map((workspace) => join(staging, workspace))
-  const args = ['pack', '--ignore-scripts', '--json', '--pack-destination', directory, ...folders]
+async function packFolder(folder: string, directory: string): Promise<Tarball> {
+  const args = ['pack', '--ignore-scripts', '--json', '--pack-destination', directory, folder]
   const { stdout } = await promisify(execFile)(npm, [...npmArgs, ...args], {
     cwd: rootDirectory,
     maxBuffer: 64 * 1_048_576,
   })
-  const reports = Object.values(JSON.parse(stdout) as Readonly<Record<string, PackReport>>)
-  return [...manifestByWorkspace].map(([workspace, manifest]) => {
-    const { filename, files } = reports.find(({ name }) => name === manifest.name)!
-    return {
-      workspace,
-      manifest,
-      path: join(directory, filename),
-      files: files.map(({ path }) => path),
-    }
-  })
+  const [report] = Object.values(JSON.parse(stdout) as Readonly<Record<string, PackReport>>)
+  return {
+    manifest: JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest,
+    path: join(directory, report!.filename),
+    files: report!.files.map(({ path }) => path),
+  }
 }
 
 export interface Project {
@@ -92,33 +110,4 @@ export async function installProject(project: Project): Promise<void> {
     const said = stderr.trim().split('\n').slice(-15).join('\n')
     throw new Error(`npm ${args.join(' ')} ${end}:\n${said}`, { cause: error })
   }
-}
-
-/**
- * Writes the packages and all that they need to `staging`. Their manifests do not name each other, because npm asks the registry for
- * such a dependency even if its tarball is on the same command line.
- */
-async function stage(
-  workspaces: readonly string[],
-  staging: string,
-): Promise<ReadonlyMap<string, Manifest>> {
-  const manifestByWorkspace = new Map<string, Manifest>()
-  const needed = new Set(workspaces)
-  for (const workspace of needed) {
-    const folder = join(staging, workspace)
-    if (workspace === 'client') await writeClientPackage(folder)
-    else if (workspace === 'recipes') await writeRecipesPackage(folder)
-    else if (workspace === 'testkit') await writeTestkitPackage(folder)
-    else cpSync(join(rootDirectory, 'packages', workspace), folder, { recursive: true })
-    const file = join(folder, 'package.json')
-    const manifest = JSON.parse(readFileSync(file, 'utf8')) as Manifest
-    const dependencies: Record<string, string> = {}
-    for (const [name, version] of Object.entries(manifest.dependencies ?? {})) {
-      if (name.startsWith('@quorate/')) needed.add(name.slice('@quorate/'.length))
-      else dependencies[name] = version
-    }
-    manifestByWorkspace.set(workspace, { ...manifest, dependencies })
-    writeFileSync(file, JSON.stringify(manifestByWorkspace.get(workspace), undefined, 2))
-  }
-  return manifestByWorkspace
 }

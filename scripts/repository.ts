@@ -42,6 +42,7 @@ export function readText(path: string): string {
 export interface Manifest {
   readonly name: string
   readonly version: string
+  readonly private?: boolean
   readonly description?: string
   readonly license?: string
   readonly engines?: { readonly node?: string }
@@ -58,6 +59,19 @@ export function manifestOf(name: string): Manifest {
   if (!manifestByName.has(name))
     manifestByName.set(name, JSON.parse(readText(`packages/${name}/package.json`)) as Manifest)
   return manifestByName.get(name)!
+}
+
+/** The third-party dependencies of a workspace and of all the workspaces that it needs, with their versions. */
+export function librariesOf(name: string): Readonly<Record<string, string>> {
+  const versionByName: Record<string, string> = {}
+  // A Set also iterates over the entries that are added meanwhile.
+  const workspaces = new Set([name])
+  for (const workspace of workspaces)
+    for (const [needed, version] of Object.entries(manifestOf(workspace).dependencies ?? {})) {
+      if (needed.startsWith('@quorate/')) workspaces.add(needed.slice('@quorate/'.length))
+      else versionByName[needed] ??= version
+    }
+  return versionByName
 }
 
 /** The version of the root package, which every package shares. */

@@ -43,7 +43,7 @@ describe('the package for applications', { timeout: 900_000 }, () => {
   let project: UserProject
 
   before(async () => {
-    const tarballs = await packTarballs(['client', 'recipes'], scratch)
+    const tarballs = await packTarballs(['@quorate/client', '@quorate/recipes'], scratch)
     client = tarballs[0]!
     recipes = tarballs[1]!
     server = await startQuorate()

@@ -5,11 +5,8 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { codeBlocksOf, documentedAddress } from '../../scripts/code-blocks.ts'
-import {
-  publishedPackages,
-  tarballName,
-  version,
-} from '../../scripts/publishing/release-settings.ts'
+import { publishedPackages } from '../../scripts/package-tarballs.ts'
+import { tarballName, version } from '../../scripts/publishing/release-settings.ts'
 import { outputOf } from '../deploy/chart/api-server.ts'
 import { packRoot, UserProject } from '../install/user-project.ts'
 import { startNpmRegistry } from './local-registries.ts'

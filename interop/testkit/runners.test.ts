@@ -127,11 +127,7 @@ describe('the test kit in a project of its own', () => {
 
 async function makeProject(): Promise<void> {
   project = mkdtempSync(join(tmpdir(), 'quorate-runners-'))
-  const tarballs = await packTarballs(['testkit'], project)
-  assert.deepEqual(
-    tarballs.map(({ workspace }) => workspace),
-    ['testkit', 'client'],
-  )
+  const tarballs = await packTarballs(['@quorate/client', '@quorate/testkit'], project)
   await installProject({
     directory: project,
     tarballs,

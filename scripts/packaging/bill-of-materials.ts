@@ -1,6 +1,7 @@
 /** Describes the third-party code of a server tree: its licence texts, and a CycloneDX bill of materials. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { licenseHeading } from '../bundled-libraries.ts'
 import { manifestOf, readText } from '../repository.ts'
 import { fail } from './build-tools.ts'
 import type { LockedPackage } from './locked-packages.ts'
@@ -65,7 +66,7 @@ function licenseText({ name, version, license, directory }: Component): string {
       `${name} has no licence file. Add it to deploy/runtime/notices.txt and to coveredElsewhere.`,
     )
   const texts = files.map((file) => readFileSync(join(directory, file), 'utf8'))
-  return [`======== ${name} ${version}: ${license}\n`, ...texts].join('\n')
+  return [licenseHeading({ name, version, license }), ...texts].join('\n')
 }
 
 function describe({ name, version, license, integrity }: Component, kind: string): object {

@@ -4,8 +4,8 @@
  */
 import { cpSync, existsSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { bundledLibraries } from '../build-console.ts'
-import { rootDirectory } from '../repository.ts'
+import { licenseHeading } from '../bundled-libraries.ts'
+import { readText, rootDirectory } from '../repository.ts'
 import { type Component, writeBillOfMaterials } from './bill-of-materials.ts'
 import { fail, run, workDirectory } from './build-tools.ts'
 import { lockedPackages, unpack } from './locked-packages.ts'
@@ -71,7 +71,8 @@ export function buildServerTree(tree: string, { arch, node }: TreeOptions): void
   // It is not in bin/, which users add to their PATH.
   copy(join(runtime.directory, 'bin/node'), 'runtime/node')
 
-  const inConsole = locked.filter(({ name }) => bundledLibraries.includes(name))
+  const consoleLicenses = readText('packages/cli/dist/bundle/console/licenses.txt')
+  const inConsole = locked.filter((it) => consoleLicenses.includes(licenseHeading(it)))
   writeBillOfMaterials(tree, runtime, [
     ...shipped.map((it) => ({ ...it, directory: join(work, it.path) })),
     ...inConsole.map((it) => ({ ...it, directory: join(rootDirectory, it.path) })),

@@ -1,16 +1,9 @@
-/** Packs the npm packages of a release, from a built checkout. They differ from those of `npm pack` and `npm run pack` in their manifests. */
+/** Packs the npm packages of a release, from a built checkout. They differ from those of `npm run pack` in their manifests. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { packTarballs } from '../package-tarballs.ts'
+import { packTarballs, publishedPackages } from '../package-tarballs.ts'
 import { run, workDirectory } from '../packaging/build-tools.ts'
-import { rootDirectory } from '../repository.ts'
-import {
-  publishedPackages,
-  releaseDirectory,
-  sourceUrl,
-  tarballName,
-  version,
-} from './release-settings.ts'
+import { releaseDirectory, sourceUrl, tarballName, version } from './release-settings.ts'
 
 /** As a peer, the client is the application's own copy, so both have the same classes and types. */
 const needsClient = { peerDependencies: { '@quorate/client': version } }
@@ -32,8 +25,7 @@ export async function packPackages(): Promise<void> {
   // npm accepts provenance only for a package that names the repository that built it.
   const repository = { type: 'git', url: `git+${sourceUrl()}.git` }
   const packed = workDirectory()
-  await packTarballs(['client', 'recipes', 'testkit'], packed)
-  pack(rootDirectory, packed)
+  await packTarballs(publishedPackages, packed)
   mkdirSync(releaseDirectory, { recursive: true })
   for (const name of publishedPackages) {
     const folder = workDirectory()
@@ -42,10 +34,8 @@ export async function packPackages(): Promise<void> {
     const original = JSON.parse(readFileSync(file, 'utf8')) as object
     const manifest = { ...original, ...fieldsByPackage[name], repository }
     writeFileSync(file, `${JSON.stringify(manifest, undefined, 2)}\n`)
-    pack(folder, releaseDirectory)
+    run('npm', ['pack', '--ignore-scripts', '--pack-destination', releaseDirectory], {
+      cwd: folder,
+    })
   }
-}
-
-function pack(cwd: string, destination: string): void {
-  run('npm', ['pack', '--ignore-scripts', '--pack-destination', destination], { cwd })
 }

@@ -2,11 +2,11 @@
 import { spawnSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { publishedPackages } from '../package-tarballs.ts'
 import { fail, run } from '../packaging/build-tools.ts'
 import {
   isDevelopment,
   isPublished,
-  publishedPackages,
   releaseFile,
   tarballName,
   variable,

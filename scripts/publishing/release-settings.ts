@@ -8,14 +8,6 @@ export const version: string = currentVersion()
 export const isDevelopment: boolean = version.endsWith('-dev')
 export const releaseDirectory: string = resolve('release')
 
-/** The npm packages, each after those that it needs. The other workspaces are bundled into these. */
-export const publishedPackages: readonly string[] = [
-  '@quorate/client',
-  '@quorate/recipes',
-  '@quorate/testkit',
-  'quorate',
-]
-
 /** The name that `npm pack` gives the file. */
 export function tarballName(name: string): string {
   return `${name.replace('@', '').replace('/', '-')}-${version}.tgz`

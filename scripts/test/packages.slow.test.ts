@@ -1,16 +1,35 @@
 /** The packages as they would be published: what is in them, and that a project of nothing else can use them. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
-import { installProject, packTarballs, type Tarball } from '../package-tarballs.ts'
-import { filesBelow, type Manifest, readText, rootDirectory } from '../repository.ts'
+import {
+  installProject,
+  packTarballs,
+  publishedPackages,
+  type Tarball,
+} from '../package-tarballs.ts'
+import {
+  filesBelow,
+  librariesOf,
+  type Manifest,
+  manifestOf,
+  packageNames,
+  readText,
+  rootDirectory,
+} from '../repository.ts'
 
-/** What users import or run; the other workspaces come with them. */
-const workspaces = ['client', 'recipes', 'testkit', 'cli']
 /** CI runs this file beside other suites. */
 const timeout = 600_000
 
@@ -20,13 +39,13 @@ let tarballs: readonly Tarball[] = []
 before(
   async () => {
     project = mkdtempSync(join(tmpdir(), 'quorate-packages-'))
-    tarballs = await packTarballs(workspaces, project)
+    tarballs = await packTarballs(publishedPackages, project)
     const stubs = foreignDependencies().map((name) => [name, `file:${writeEmptyPackage(name)}`])
     await installProject({
       directory: project,
       tarballs,
       others: Object.fromEntries(stubs) as Readonly<Record<string, string>>,
-      args: ['--offline', `--cache=${join(project, '.npm')}`],
+      args: ['--offline', '--omit=optional', `--cache=${join(project, '.npm')}`],
       timeoutMs: timeout,
     })
     for (const name of foreignDependencies()) {
@@ -40,26 +59,58 @@ before(
 after(() => rmSync(project, { recursive: true, force: true }))
 
 test('every package has a licence, a README and all that its manifest names', () => {
-  for (const { workspace, manifest, files } of tarballs) {
-    assert.ok(manifest.description, workspace)
-    assert.equal(manifest.license, 'Apache-2.0', workspace)
-    // npm publishes packages with a scope to nobody, if it is not told otherwise.
-    if (manifest.name.startsWith('@'))
-      assert.equal(manifest.publishConfig?.access, 'public', workspace)
-    assert.equal(readText(`packages/${workspace}/LICENSE`), readText('LICENSE'), workspace)
+  for (const { manifest, files } of tarballs) {
+    const { name } = manifest
+    assert.ok(manifest.description, name)
+    assert.equal(manifest.license, 'Apache-2.0', name)
+    assert.equal(installedText(`${name}/LICENSE`), readText('LICENSE'), name)
     const named = Object.values(manifest.exports).flatMap((conditions) =>
       typeof conditions === 'string' ? [conditions] : Object.values(conditions),
     )
-    for (const file of ['LICENSE', 'README.md', ...named.map((path) => path.replace('./', ''))])
-      assert.ok(files.includes(file), `${workspace} lacks ${file}`)
+    for (const file of ['README.md', ...named.map((path) => path.replace('./', ''))])
+      assert.ok(files.includes(file), `${name} lacks ${file}`)
+  }
+})
+
+test('the scoped packages are public', () => {
+  for (const { manifest } of tarballs.filter((each) => each.manifest.name.startsWith('@'))) {
+    assert.equal(manifest.private, undefined, manifest.name)
+    assert.equal(manifest.publishConfig?.access, 'public', manifest.name)
+  }
+})
+
+test('the packages have only the documented entry points', () => {
+  const entryPoints = tarballs.map(({ manifest }) => Object.keys(manifest.exports).join(' '))
+  assert.deepEqual(entryPoints, [
+    '. ./client ./core ./recipes ./package.json',
+    '. ./package.json',
+    '. ./package.json',
+    './admin ./client ./recipes ./server ./testkit ./package.json',
+  ])
+})
+
+test('the bundles carry the licences of the libraries that they contain', () => {
+  for (const [folder, extension] of [
+    ['@quorate/client', '.mjs'],
+    ['@quorate/testkit', '.mjs'],
+    ['quorate/packages/cli/dist/bundle', '.js'],
+  ] as const) {
+    const licenses = installedText(`${folder}/THIRD-PARTY-LICENSES`)
+    // esbuild names the source of each part in a comment.
+    const libraries = readdirSync(join(project, 'node_modules', folder))
+      .filter((file) => file.endsWith(extension))
+      .map((file) => installedText(`${folder}/${file}`))
+      .flatMap((code) => code.match(/(?<=^\/\/ node_modules\/)(?:@[^/]+\/)?[^/]+/gm) ?? [])
+    assert.notDeepEqual(libraries, [], folder)
+    for (const name of libraries) assert.ok(licenses.includes(` ${name} `), `${folder}: ${name}`)
   }
 })
 
 test('no tarball makes npm ask a registry for a Quorate package', () => {
-  for (const { workspace, manifest } of tarballs) {
+  for (const { manifest } of tarballs) {
     const { dependencies, optionalDependencies, peerDependencies } = manifest
     const needed = { ...dependencies, ...optionalDependencies, ...peerDependencies }
-    assert.doesNotMatch(JSON.stringify(needed), /quorate/, workspace)
+    assert.doesNotMatch(JSON.stringify(needed), /quorate/, manifest.name)
   }
 })
 
@@ -72,25 +123,20 @@ test('the lockfile keeps the pinned Node from systems without glibc', () => {
 })
 
 test('no package has tests in it, or what only a build needs', () => {
-  for (const { workspace, files } of tarballs) {
+  for (const { manifest, files } of tarballs) {
     const strays = files.filter((file) => /(^|\/)test\/|tsbuildinfo|tsconfig/.test(file))
-    assert.deepEqual(strays, [], workspace)
+    assert.deepEqual(strays, [], manifest.name)
   }
 })
 
 test('the root package has the version, the supported Node and the dependencies of its parts', () => {
   const root = JSON.parse(readText('package.json')) as Manifest
-  const needed = tarballs.flatMap(({ manifest }) => foreignOf(manifest))
-  assert.deepEqual(foreignOf(root).toSorted(), [...new Set(needed)].toSorted())
-  for (const { manifest } of tarballs.filter(({ workspace }) =>
-    ['security', 'server'].includes(workspace),
-  ))
-    for (const name of foreignOf(manifest))
-      assert.equal(root.dependencies![name], manifest.dependencies![name], name)
-  for (const { workspace, manifest } of tarballs) {
-    assert.equal(manifest.version, root.version, workspace)
-    assert.equal(manifest.engines?.node, root.engines?.node, workspace)
-  }
+  assert.deepEqual(foreignOf(root).toSorted(), Object.keys(librariesOf('cli')).toSorted())
+  assert.deepEqual({ ...root.dependencies, ...librariesOf('testkit') }, root.dependencies)
+  for (const { name, version } of packageNames().map(manifestOf))
+    assert.equal(version, root.version, name)
+  for (const { manifest } of tarballs)
+    assert.equal(manifest.engines?.node, root.engines?.node, manifest.name)
   const sentence = `Node ${root.engines!.node!.replace('>=', '')} or later`
   for (const file of [
     'docs/internals/dependencies.md',
@@ -105,10 +151,9 @@ test('the libraries of the root package import no other Quorate package', () => 
   assert.ok(filesBelow('dist', '.d.ts').length > 100)
 })
 
-test('the client and the recipes need no package but ours', () => {
-  const others = ['admin', 'cli', 'security', 'server', 'testkit']
-  for (const { workspace, manifest } of tarballs.filter((each) => !others.includes(each.workspace)))
-    assert.deepEqual(foreignOf(manifest), [], workspace)
+test('the client and the recipes have no dependencies', () => {
+  for (const { manifest } of tarballs.slice(0, 2))
+    assert.deepEqual(foreignOf(manifest), [], manifest.name)
 })
 
 test(
@@ -118,6 +163,7 @@ test(
     writeFileSync(
       join(project, 'use.js'),
       `import { ZooKeeper } from '@quorate/client'
+import { ZooKeeper as Core } from '@quorate/client/core'
 import * as recipes from '@quorate/recipes'
 import { startEnsemble, startInMemoryServer, startServer } from '@quorate/testkit'
 
@@ -125,7 +171,7 @@ for (const start of [() => startServer(), () => startEnsemble(3), () => startInM
   const started = await start()
   const zk = await started.client()
   await zk.create('/greeting', 'hello')
-  console.log(await zk.get('/greeting'))
+  console.log(await zk.get('/greeting'), zk instanceof Core)
   await started.close()
 }
 const server = await startServer()
@@ -135,18 +181,21 @@ await zk.close()
 await server.close()
 `,
     )
-    assert.equal(await run(process.execPath, ['use.js']), 'hello\nhello\nhello\nnull object\n')
+    assert.equal(
+      await run(process.execPath, ['use.js']),
+      `${'hello true\n'.repeat(3)}null object\n`,
+    )
   },
 )
 
 test(
-  "the test kit's errors are instances of the server package's classes",
+  "the test kit's errors are instances of the classes of quorate/server",
   { timeout },
   async () => {
     writeFileSync(
       join(project, 'errors.cjs'),
-      `const { ConfigError, ServerError } = require('@quorate/server')
-const { startServer } = require('quorate/testkit')
+      `const { ConfigError, ServerError } = require('quorate/server')
+const { startServer } = require('@quorate/testkit')
 
 const classify = (error) => console.log(error instanceof ConfigError, error instanceof ServerError)
 startServer().then(async (server) => {
@@ -226,11 +275,15 @@ export const mutex: Mutex = new Mutex(new ZooKeeper('localhost:2181', { tls: {} 
 })
 
 function foreignDependencies(): readonly string[] {
-  return tarballs.flatMap(({ manifest }) => foreignOf(manifest))
+  return [...new Set(tarballs.flatMap(({ manifest }) => foreignOf(manifest)))]
+}
+
+function installedText(path: string): string {
+  return readFileSync(join(project, 'node_modules', path), 'utf8')
 }
 
 function foreignOf({ dependencies = {} }: Manifest): readonly string[] {
-  return Object.keys(dependencies).filter((name) => !name.startsWith('@quorate/'))
+  return Object.keys(dependencies)
 }
 
 /** Writes an empty package, so that npm installs without a network. A link to the workspace's real copy replaces it afterwards. */
