@@ -1,6 +1,7 @@
 /** Default settings for the servers of `quorate ensemble`. They are passed as arguments, and so must be left out if the user has set the key. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { decodeText } from '@quorate/config/sources/text-encoding'
 
 const settingFiles = ['zoo.cfg', 'java.env', 'zookeeper-env.sh']
 
@@ -19,10 +20,7 @@ export function isSetByUser(
 
 function mentions(file: string, key: string): boolean {
   if (!existsSync(file)) return false
-  // Without its zero bytes, the ASCII text of a UTF-16 file can be searched too.
-  const lines = readFileSync(file, 'latin1')
-    .replaceAll('\0', '')
-    .split(/[\r\n]/)
+  const lines = decodeText(readFileSync(file)).split(/[\r\n]/)
   return lines.some((line) => line.includes(key) && !/^\s*[#!]/.test(line))
 }
 

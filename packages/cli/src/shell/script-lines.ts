@@ -3,6 +3,7 @@
  * or CR, as in zkCli. Unlike node:readline, U+2028 and U+2029 do not end a line, because values may contain them.
  */
 import { constants, isUtf8 } from 'node:buffer'
+import { encodingOf } from '@quorate/config/sources/text-encoding'
 import { isComment } from './words.ts'
 
 /** A line that can be run, or the message that explains why it cannot. */
@@ -101,29 +102,19 @@ async function* asUtf8(input: AsyncIterable<Buffer | string>): AsyncGenerator<Bu
   yield transcode === undefined ? transcoderFor(head)(head, true) : transcode(Buffer.alloc(0), true)
 }
 
-/** Without a byte order mark, the zero bytes of the first character show the encoding: every line starts with an ASCII character. */
 function transcoderFor(head: Buffer): Transcoder {
-  const signature = head.subarray(0, signatureBytes).toString('hex')
-  if (/^(fffe0000|0000feff|..000000|000000..)$/.test(signature))
+  if (/^(fffe0000|0000feff|..000000|000000..)$/.test(head.toString('hex', 0, signatureBytes)))
     throw new EncodingError('The script is in UTF-32 and was not run. Save it as UTF-8.')
-  if (/^(fffe|..00)/.test(signature)) return fromUtf16(false)
-  if (/^(feff|00)/.test(signature)) return fromUtf16(true)
-  return (chunk) => chunk
-}
-
-function fromUtf16(isBigEndian: boolean): Transcoder {
-  let rest = Buffer.alloc(0)
+  const encoding = encodingOf(head)
+  if (encoding === 'utf-8') return (chunk) => chunk
+  const decoder = new TextDecoder(encoding, { fatal: true })
   return (chunk, isLast) => {
-    const bytes = Buffer.concat([rest, chunk])
-    const units = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)))
-    let text = (isBigEndian ? units.swap16() : units).toString('utf16le')
-    // The second half of a surrogate pair may be in the next chunk.
-    if (/[\uD800-\uDBFF]/.test(text.slice(-1))) text = text.slice(0, -1)
-    rest = bytes.subarray(text.length * 2)
-    if (!text.isWellFormed() || (isLast && rest.length > 0))
+    try {
+      return Buffer.from(decoder.decode(chunk, { stream: !isLast }))
+    } catch {
       throw new EncodingError(
         'The script starts as UTF-16 but contains invalid UTF-16. The remaining lines were not run. Save it as UTF-8.',
       )
-    return Buffer.from(text)
+    }
   }
 }

@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 import { readFileSync, statSync } from 'node:fs'
 import { ConfigError } from '../problems/config-problem.ts'
+import { decodeText, encodingOf } from './text-encoding.ts'
 
 export interface ConfigFile {
   readonly path: string
@@ -25,8 +26,6 @@ export interface ConfigReading {
   readonly bytes: Uint8Array
   readonly readFile: ReadFile
 }
-
-type ByteOrder = 'little' | 'big'
 
 /** @throws ConfigError CONFIG_UNREADABLE */
 export function readConfigFile(path: string): ConfigFile {
@@ -66,10 +65,12 @@ function unreadable(path: string, cause: unknown): ConfigError {
   )
 }
 
-/** Returns the text without its byte order mark. Outside UTF-16, a line that is not valid UTF-8 is Latin-1, as in Java. */
+/**
+ * Returns the text without its byte order mark. A line that is not valid UTF-8 is Latin-1, as in Java. The rule applies to each line, so
+ * that a comment in a legacy encoding cannot change a path or a password in another line.
+ */
 export function decodeConfigText(bytes: Uint8Array): string {
-  const order = utf16OrderOf(bytes)
-  if (order !== undefined) return decodeUtf16(bytes, order).replace(/^\ufeff/, '')
+  if (encodingOf(bytes) !== 'utf-8') return decodeText(bytes)
   return Buffer.from(bytes)
     .toString('latin1')
     .replace(/^\u00ef\u00bb\u00bf/, '')
@@ -84,33 +85,11 @@ export function decodeConfigText(bytes: Uint8Array): string {
  * @param edit receives one character per byte (per code unit for UTF-16) and must add only ASCII
  */
 export function editConfigBytes(bytes: Uint8Array, edit: (text: string) => string): Uint8Array {
-  const order = utf16OrderOf(bytes)
-  if (order === undefined) return Buffer.from(edit(Buffer.from(bytes).toString('latin1')), 'latin1')
-  const text = decodeUtf16(bytes, order)
+  const encoding = encodingOf(bytes)
+  if (encoding === 'utf-8')
+    return Buffer.from(edit(Buffer.from(bytes).toString('latin1')), 'latin1')
+  const text = new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes)
   const mark = text.startsWith('\ufeff') ? '\ufeff' : ''
   const edited = Buffer.from(mark + edit(text.slice(mark.length)), 'utf16le')
-  return order === 'big' ? edited.swap16() : edited
-}
-
-export function isUtf16(bytes: Uint8Array): boolean {
-  return utf16OrderOf(bytes) !== undefined
-}
-
-/** Without a byte order mark, UTF-16 is recognised by the zero byte in each ASCII character. */
-function utf16OrderOf(bytes: Uint8Array): ByteOrder | undefined {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'little'
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'big'
-  let little = 0
-  let big = 0
-  for (let at = 0; at + 1 < bytes.length; at += 2) {
-    if (bytes[at] !== 0 && bytes[at + 1] === 0) little++
-    else if (bytes[at] === 0 && bytes[at + 1] !== 0) big++
-  }
-  if (Math.max(little, big) * 4 <= bytes.length) return undefined
-  return little > big ? 'little' : 'big'
-}
-
-function decodeUtf16(bytes: Uint8Array, order: ByteOrder): string {
-  const units = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)))
-  return (order === 'big' ? units.swap16() : units).toString('utf16le')
+  return encoding === 'utf-16be' ? edited.swap16() : edited
 }

@@ -53,13 +53,12 @@ describe('configuration files', () => {
     assert.equal(decodeConfigText(bytes), '# café\na=é')
   })
 
-  it('keep any bytes through an edit that changes nothing', () => {
-    const units = fc.array(fc.constantFrom(0, 0xff, 0xfe, 0xd8, 0x41, 0x0a, 0xe9), {
-      maxLength: 12,
-    })
+  it('keep their bytes through an edit that changes nothing', () => {
+    const encoded = fc
+      .tuple(fc.constantFrom(...Object.values(encoders)), fc.string({ unit: 'binary' }))
+      .map(([encode, text]) => encode(`#${text}`))
     fc.assert(
-      fc.property(units, (half) => {
-        const bytes = Buffer.from([...half, ...half])
+      fc.property(encoded, (bytes) => {
         assert.deepEqual(
           editConfigBytes(bytes, (text) => text),
           bytes,

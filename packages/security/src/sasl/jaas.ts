@@ -10,7 +10,7 @@ import { homedir, tmpdir } from 'node:os'
 import { delimiter, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ConfigError } from '@quorate/config/problems/config-problem'
-import { decodeConfigText, isUtf16 } from '@quorate/config/sources/config-text'
+import { decodeText } from '@quorate/config/sources/text-encoding'
 import { jaasError, type JaasToken, jaasTokens, type Suspect } from './jaas-tokens.ts'
 
 /** One login module of a JAAS section. */
@@ -60,7 +60,7 @@ export function readJaasFile(location: string, properties: JaasProperties = {}):
     const stats = statSync(path)
     if (!stats.isFile()) throw new Error('it is not a regular file')
     if (stats.size > fileBytesMax) throw new Error('it is larger than 4 MiB')
-    text = decodeJaas(readFileSync(path))
+    text = decodeText(readFileSync(path))
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     throw new ConfigError(
@@ -70,10 +70,6 @@ export function readJaasFile(location: string, properties: JaasProperties = {}):
     )
   }
   return parseJaas(text, path, properties)
-}
-
-export function decodeJaas(bytes: Uint8Array): string {
-  return isUtf16(bytes) ? decodeConfigText(bytes) : Buffer.from(bytes).toString()
 }
 
 /**

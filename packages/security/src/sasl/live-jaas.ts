@@ -1,7 +1,7 @@
 /** The JAAS file of a running server. A reload replaces the DIGEST-MD5 sections that are in use, either all of them or none. */
 import { isDeepStrictEqual } from 'node:util'
+import { decodeText } from '@quorate/config/sources/text-encoding'
 import {
-  decodeJaas,
   fileBytesMax,
   type JaasFile,
   type JaasProperties,
@@ -41,7 +41,7 @@ export class LiveJaas {
   /** Changes nothing. @throws ConfigError, also if a section in use is missing, as in a file that is still being written */
   plan(bytes: Uint8Array, properties?: JaasProperties): JaasFile & { changes: SectionChange[] } {
     if (bytes.length > fileBytesMax) throw new Error(`${this.file.path} is larger than 4 MiB.`)
-    const file = parseJaas(decodeJaas(bytes), this.file.path, properties)
+    const file = parseJaas(decodeText(bytes), this.file.path, properties)
     const changes = this.#uses.flatMap((use): SectionChange[] => {
       const { name, follower } = use
       if (isDeepStrictEqual(contentOf(use.section), contentOf(file.sections.get(name)))) return []

@@ -2,7 +2,7 @@
 import { readFile, stat } from 'node:fs/promises'
 import { Asn1Error } from '@quorate/client/node/certificates/asn1'
 import { ConfigError } from '@quorate/config/problems/config-problem'
-import { decodeConfigText, isUtf16 } from '@quorate/config/sources/config-text'
+import { decodeText } from '@quorate/config/sources/text-encoding'
 import type { StoreConfig, TlsConfig } from '@quorate/config/security/tls-config'
 import { describeStrayCharacters } from '@quorate/config/values/stray-characters'
 import { damagedStore, PasswordError, StoreError } from '../key-stores/store-contents.ts'
@@ -64,8 +64,7 @@ export async function readStoreFile(name: string, store: StoreConfig): Promise<S
   }
   const { label, bytes } = await read(`${name}.passwordPath`, store.passwordPath)
   // As in Apache ZooKeeper, only the final line break is removed: a password may end with a space.
-  const text = isUtf16(bytes) ? decodeConfigText(bytes) : bytes.toString()
-  const password = text.replaceAll(/^\uFEFF|\r?\n$/g, '')
+  const password = decodeText(bytes).replace(/\r?\n$/, '')
   const passwordNote = describeStrayCharacters(`The password in ${label}`, password)
   return { ...file, password, passwordNote }
 }

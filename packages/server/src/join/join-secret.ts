@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { createHmac, randomBytes } from 'node:crypto'
 import type { JoinCredential } from '@quorate/cluster/join/wire'
-import { isUtf16 } from '@quorate/config/sources/config-text'
+import { encodingOf } from '@quorate/config/sources/text-encoding'
 import { describeStrayCharacters } from '@quorate/config/values/stray-characters'
 import { readSecretFile } from '../secrets/secret-file.ts'
 
@@ -29,7 +29,9 @@ export function readJoinSecret(path: string): Uint8Array {
 /** @returns a sentence about what may make the secret differ from that of other servers, or undefined */
 export function joinSecretNote(path: string, secret: Uint8Array): string | undefined {
   const subject = `The join secret in ${path}`
-  if (isUtf16(secret)) return `${subject} is saved as UTF-16. Save it as UTF-8 on every server.`
+  // Random bytes may start like UTF-16, so the second character is checked too.
+  if (encodingOf(secret) !== 'utf-8' && encodingOf(secret.subarray(2)) !== 'utf-8')
+    return `${subject} is saved as UTF-16. Save it as UTF-8 on every server.`
   // A secret of random bytes contains characters of every kind.
   if (!isUtf8(secret)) return undefined
   return describeStrayCharacters(subject, Buffer.from(secret).toString())
