@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, it } from 'node:test'
+import type { ConfigError } from '../src/problems/config-problem.ts'
 import { resolveConfig } from '../src/server-config.ts'
 import { readConfigFile } from '../src/sources/config-text.ts'
 import { warningsOf } from './config-fixture.ts'
@@ -44,8 +45,7 @@ describe('a data directory with a non-ASCII name', () => {
     ['Java in a UTF-8 locale, ending in byte A0', 'utf8', 'là', 'lÃ\u00a0'],
     ['Java in the C locale', 'utf8', 'données', 'donn??es'],
     ['Java in the C locale, from Latin-1', 'latin1', 'données', 'donn?es'],
-    ['Quorate 0.1.0, from Latin-1', 'latin1', 'données', 'donn\ufffdes'],
-    ['Quorate 0.1.0, from UTF-8', 'utf8', 'données', 'données'],
+    ['Quorate', 'utf8', 'données', 'données'],
   ] as const) {
     it(`is found where it was put by ${writer}`, () => {
       putData(name)
@@ -65,7 +65,7 @@ describe('a data directory with a non-ASCII name', () => {
     assert.equal(resolve('dataDir=@/données').dataDir, '@/donnÃ©es')
   })
 
-  it('stays the one that Quorate 0.1.0 used if two have data, with a warning that names the other', () => {
+  it('is the one as written if two have data, with a warning that names the other', () => {
     putData('données')
     putData('donnÃ©es')
     const { dataDir, warnings } = resolve('dataDir=@/données')
@@ -73,13 +73,27 @@ describe('a data directory with a non-ASCII name', () => {
     assert.match(warnings, /DATA IS NOT SERVED from \S+donnÃ©es/)
   })
 
-  it('prevents the start if its name on disk is Latin-1', () => {
-    putData('données', 'log.1', 'latin1')
-    assert.throws(() => resolve('dataDir=@/données', 'latin1'), {
-      code: 'CONFIG_UNSUPPORTED',
-      message: /Rename/,
-    })
+  it('prevents the start if only a directory with its name in another encoding exists', () => {
+    mkdirSync(join(root, 'donne\u0301es'))
+    assert.throws(() => resolve('dataDir=@/données'), { code: 'CONFIG_UNSUPPORTED' })
   })
+
+  for (const [what, name, nameEncoding, shown] of [
+    ['is in Latin-1', 'données', 'latin1', String.raw`donn\xe9es`],
+    ['has a replacement character', 'donn\ufffdes', 'utf8', String.raw`donn\xef\xbf\xbdes`],
+    ['is decomposed', 'donne\u0301es', 'utf8', String.raw`donne\xcc\x81es`],
+  ] as const) {
+    it(`prevents the start if its name on disk ${what}, until it is renamed or linked`, () => {
+      putData(name, 'log.1', nameEncoding)
+      assert.throws(
+        () => resolve('dataDir=@/données', 'latin1'),
+        ({ code, message }: ConfigError) =>
+          code === 'CONFIG_UNSUPPORTED' && message.includes(`$'${root}/${shown}'`),
+      )
+      symlinkSync(Buffer.from(name, nameEncoding), join(root, 'données'))
+      assert.equal(resolve('dataDir=@/données', 'latin1').dataDir, '@/données')
+    })
+  }
 })
 
 describe('a data directory', () => {

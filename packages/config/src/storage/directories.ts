@@ -1,10 +1,9 @@
 /** Resolves `dataDir` and `dataLogDir`. If a line can name several directories, the one that holds the data is used. */
-import { isUtf8 } from 'node:buffer'
 import { existsSync, readdirSync } from 'node:fs'
 import { partitionGuardName } from '@quorate/log/disk/data-directories'
 import { isSameDirectory } from './paths.ts'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'
-import { type PathReading, pathReadings, type PathReadings } from './path-readings.ts'
+import { type PathReading, pathReadings } from './path-readings.ts'
 import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
 import type { Settings } from '../settings/settings.ts'
 
@@ -61,9 +60,8 @@ function directoryOf(settings: Settings, name: string, bytes: Uint8Array): strin
 
 function chosenPath(settings: Settings, setting: RawSetting, bytes: Uint8Array): string {
   noticeLiteralText(settings, setting)
-  const readings = pathReadings(setting.name, setting.value, bytes)
-  const { all, intended, java } = readings
-  if (all.length === 1) return intended.path
+  const { all, intended, java } = pathReadings(setting.name, setting.value, bytes)
+  if (all.length === 1 && !/\P{ASCII}/u.test(setting.value)) return intended.path
   const contents = all.map(({ path }) => contentOf(path))
   const best = Math.max(...contents)
   // If no candidate holds data, prefer the intended directory.
@@ -75,10 +73,17 @@ function chosenPath(settings: Settings, setting: RawSetting, bytes: Uint8Array):
   const found = `${describeSource(setting.source)}: ${setting.name}`
   const warn = (message: string): void =>
     settings.warn('CONFIG_PATH_AMBIGUOUS', `${found} ${message}`)
-  if (hasDataUnderLatin1Name(readings)) {
-    const message = `has data in a directory whose name is encoded in Latin-1, which Quorate cannot open. Rename that directory to ${intended.path} in UTF-8.`
-    if (best < Content.data) throw new ConfigError('CONFIG_UNSUPPORTED', `${found} ${message}`)
-    warn(message)
+  const misnamed = otherEncodingsOf(intended.path, java).find(
+    (name) =>
+      (contentOf(name) > best || (contentOf(name) === best && best > Content.nothing)) &&
+      !all.some(({ path }) => isSameDirectory(path, name)) &&
+      !isSameDirectory(`${chosen.path}/version-2`, within(name, 'version-2')),
+  )
+  if (misnamed !== undefined) {
+    throw new ConfigError(
+      'CONFIG_UNSUPPORTED',
+      `${found} may mean ${shellQuoted(misnamed)}, which has the same name in another encoding. Rename that directory to ${shellQuoted(Buffer.from(intended.path))}, or move it away if it is obsolete.`,
+    )
   }
   const advice =
     'Write the path without quotes or comments, and use ASCII or \\uXXXX escapes so that the encoding does not matter.'
@@ -112,27 +117,40 @@ function noticeLiteralText(settings: Settings, setting: RawSetting): void {
   }
 }
 
-/** Whether the data is under a name that is not valid UTF-8, which Java creates when it runs in a Latin-1 locale. */
-function hasDataUnderLatin1Name({ java, all }: PathReadings): boolean {
-  const name = Buffer.from(`${java}/version-2`, 'latin1')
-  if (isUtf8(name) || namesIn(name).length === 0) return false
-  // A symbolic link with a UTF-8 name leads to the same files.
-  const names = namesIn(name).join()
-  return !all.some(({ path }) => namesIn(`${path}/version-2`).join() === names)
+/**
+ * Names that look like the path but have other bytes. They are never used, but a server must not start empty beside them: Java writes
+ * Latin-1 in such a locale, a lossy decoder writes U+FFFD, and macOS decomposes accented letters.
+ */
+function otherEncodingsOf(intended: string, java: string): readonly Buffer[] {
+  const latin1 = Buffer.from(java, 'latin1')
+  const texts = [latin1.toString(), intended.normalize('NFC'), intended.normalize('NFD')]
+  return [latin1, ...texts.map((text) => Buffer.from(text))]
 }
 
-function contentOf(directory: string): number {
-  const files = namesIn(`${directory}/version-2`).filter(
+/** In Bash's notation for bytes, because the names may look the same on a terminal. */
+function shellQuoted(name: Buffer): string {
+  const escaped = name
+    .toString('latin1')
+    .replaceAll(/[^ -~]|['\\]/g, (byte) => `\\x${Buffer.from(byte, 'latin1').toString('hex')}`)
+  return `$'${escaped}'`
+}
+
+function within(directory: string | Buffer, name: string): Buffer {
+  return Buffer.concat([Buffer.from(directory), Buffer.from(`/${name}`)])
+}
+
+function contentOf(directory: string | Buffer): number {
+  const files = namesIn(within(directory, 'version-2')).filter(
     (name) => /^(?:log|snapshot)\./.test(name) && name !== partitionGuardName,
   )
   if (files.some((name) => !/^snapshot\.0(?:\.|$)/.test(name))) return Content.data
   if (files.length > 0) return Content.emptyTree
-  if (existsSync(`${directory}/myid`)) return Content.myId
+  if (existsSync(within(directory, 'myid'))) return Content.myId
   return existsSync(directory) ? Content.nothing : Content.absent
 }
 
 /** A directory that exists but cannot be listed is assumed to hold data, so that opening it later reports the error. */
-function namesIn(directory: string | Buffer): readonly string[] {
+function namesIn(directory: Buffer): readonly string[] {
   try {
     return readdirSync(directory)
   } catch (error) {

@@ -1,12 +1,14 @@
 /**
- * One line of zoo.cfg can name different paths, depending on who reads it. Apache ZooKeeper decodes the file as Latin-1 and encodes
- * file names in its locale; Quorate 0.1.0 decoded the file as UTF-8; both keep quotes and inline comments as part of the name.
- * Existing files may be under any of these names.
+ * A path in zoo.cfg has two readings, and existing files may be under either:
+ *
+ * 1. As written: in the file's encoding, without quotes or an inline comment.
+ * 2. As Java reads it: in Latin-1, with the quotes and the comment. In the C locale, Java replaces each non-ASCII character with `?`.
  */
 import { existsSync } from 'node:fs'
-import { decodeConfigText, isUtf16 } from '../sources/config-text.ts'
+import { decodeConfigText } from '../sources/config-text.ts'
+import { encodingOf } from '../sources/text-encoding.ts'
+import { parseZooCfg, parseZooCfgLikeJava } from '../sources/zoo-cfg.ts'
 import { bareValue } from '../values/value-decoration.ts'
-import { type CfgEntry, parseZooCfg, parseZooCfgLikeJava } from '../sources/zoo-cfg.ts'
 
 export interface PathReading {
   readonly path: string
@@ -15,9 +17,9 @@ export interface PathReading {
 }
 
 export interface PathReadings {
-  /** What the author of the line most likely meant. */
+  /** The path as written. */
   readonly intended: PathReading
-  /** Distinct paths in order of preference. The path that Quorate 0.1.0 used comes first. */
+  /** Distinct paths in order of preference. */
   readonly all: readonly PathReading[]
   /** The path that Java uses in a UTF-8 locale. */
   readonly java: string
@@ -25,23 +27,19 @@ export interface PathReadings {
 
 /** @param bytes the zoo.cfg in which `key` has the value `value` */
 export function pathReadings(key: string, value: string, bytes: Uint8Array): PathReadings {
-  const valueIn = (parse: () => readonly CfgEntry[]): string =>
-    (isUtf16(bytes) ? undefined : parse().findLast((entry) => entry.key === key)?.value) ?? value
-  const utf8 = valueIn(() => parseZooCfg(Buffer.from(bytes).toString(), 'zoo.cfg'))
-  const java = valueIn(() => parseZooCfgLikeJava(bytes, 'zoo.cfg'))
-  const bare = bareValue(value)
-  const intended =
-    bare.decoration === undefined || bare.value === ''
-      ? { path: value, explanation: 'as written' }
-      : { path: bare.value, explanation: `without ${bare.decoration}` }
-  const readings = [
-    { path: utf8, explanation: utf8 === value ? 'as written' : 'decoded as UTF-8' },
-    { path: java, explanation: 'decoded as Latin-1, as Java does' },
+  const entries = encodingOf(bytes) === 'utf-8' ? parseZooCfgLikeJava(bytes, 'zoo.cfg') : []
+  const java = entries.findLast((entry) => entry.key === key)?.value ?? value
+  const ofJava = [
+    { path: java, explanation: 'as Java reads it' },
     { path: java.replaceAll(/\P{ASCII}/gu, '?'), explanation: 'as Java names it in the C locale' },
-    intended,
-    { path: intended.path.normalize('NFC'), explanation: 'in Unicode form NFC' },
-    { path: intended.path.normalize('NFD'), explanation: 'in Unicode form NFD' },
   ]
+  const bare = bareValue(value)
+  const isDecorated = bare.decoration !== undefined && bare.value !== ''
+  const intended = isDecorated
+    ? { path: bare.value, explanation: `without ${bare.decoration}` }
+    : { path: value, explanation: 'as written' }
+  // Only a server creates a directory with quotes or a comment in its name, so such a directory is the one in use.
+  const readings = isDecorated ? [...ofJava, intended] : [intended, ...ofJava]
   const all = readings.filter(({ path }, i) => readings.findIndex((r) => r.path === path) === i)
   return { intended, all, java }
 }

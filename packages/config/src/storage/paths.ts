@@ -1,5 +1,5 @@
 /** Resolves and compares file system paths. */
-import { statSync } from 'node:fs'
+import { type PathLike, statSync } from 'node:fs'
 import { isAbsolute, resolve, sep } from 'node:path'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 
@@ -12,7 +12,7 @@ export function absolutePath(path: string, workingDirectory?: string): string {
 }
 
 /** Compares inodes, because one directory may have several paths: with a trailing slash, or through a symbolic link. */
-export function isSameDirectory(one: string, other: string): boolean {
+export function isSameDirectory(one: PathLike, other: PathLike): boolean {
   try {
     const a = statSync(one, { bigint: true })
     const b = statSync(other, { bigint: true })
