@@ -105,7 +105,8 @@ function remember<V>(map: Map<string, V>, key: string, value: V): void {
 
 /** One IPv6 host usually has a whole /64. Joining copies the text, so that a long name is not retained. */
 function sourceOf({ address, name }: LoginAttempt): string {
-  return [parsePeerAddress(address)?.subarray(0, 8).join() ?? address, name.slice(0, 128)].join(' ')
+  const network = parsePeerAddress(address)?.toByteArray().slice(0, 8).join()
+  return [network ?? address, name.slice(0, 128)].join(' ')
 }
 
 function guessOf(attempt: LoginAttempt): string {

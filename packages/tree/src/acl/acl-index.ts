@@ -1,7 +1,7 @@
 /** An ACL indexed by identity, for lists so long that a scan would cost milliseconds per request. */
 import type { Acl } from '@quorate/protocol/client/acl'
 import type { Identity } from './identity.ts'
-import { type IpNetwork, parseIpNetwork, parsePeerAddress } from './ip-match.ts'
+import { type IpAddress, type IpNetwork, parseIpNetwork, parsePeerAddress } from './ip-match.ts'
 
 export class AclIndex {
   #worldPerms = 0
@@ -55,11 +55,10 @@ export class AclIndex {
     }
   }
 
-  #permsOfAddress(address: Uint8Array | undefined): number {
+  #permsOfAddress(address: IpAddress | undefined): number {
     let perms = 0
     if (address === undefined) return perms
     for (const prefixLength of this.#prefixLengths) {
-      if (prefixLength > 8 * address.length) continue
       perms |= this.#permsByNetwork.get(networkKey({ address, prefixLength })) ?? 0
     }
     return perms
@@ -83,7 +82,7 @@ function keyOf({ scheme, id }: Identity): string {
 
 /** The same key for every address of a network. The byte count distinguishes IPv4 from IPv6. */
 function networkKey({ address, prefixLength }: IpNetwork): string {
-  const bytes = address.map((byte, index) => {
+  const bytes = address.toByteArray().map((byte, index) => {
     const bits = Math.min(8, Math.max(0, prefixLength - 8 * index))
     return byte & (0xff << (8 - bits))
   })

@@ -1,7 +1,13 @@
 /** A client's identities by scheme, so that the cost of checking an ACL entry does not depend on their number or length. */
 import type { Id } from '@quorate/protocol/client/acl'
 import { type Identity, isAuthenticated, isSuper } from './identity.ts'
-import { type IpNetwork, networkContains, parseIpNetwork, parsePeerAddress } from './ip-match.ts'
+import {
+  type IpAddress,
+  type IpNetwork,
+  networkContains,
+  parseIpNetwork,
+  parsePeerAddress,
+} from './ip-match.ts'
 
 const indexesByIdentities = new WeakMap<readonly Identity[], IdentityIndex>()
 /** Caches the parsed networks of `ip` entries, because stored ACLs live long and are matched often. */
@@ -11,7 +17,7 @@ export class IdentityIndex {
   readonly isSuper: boolean
   /** A lookup compares hashes first, so its time does not reveal how much of a guessed digest is right. */
   readonly #idsByScheme = new Map<string, Set<string>>()
-  readonly #addresses: Uint8Array[] = []
+  readonly #addresses: IpAddress[] = []
 
   /** @param identities must not change afterwards */
   static of(identities: readonly Identity[]): IdentityIndex {

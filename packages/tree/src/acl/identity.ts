@@ -3,7 +3,7 @@
  * to the connection, not to the session.
  */
 import type { Id } from '@quorate/protocol/client/acl'
-import { formatIpAddress, parsePeerAddress } from './ip-match.ts'
+import { parsePeerAddress } from './ip-match.ts'
 
 /** A scheme and the client's id in that scheme, such as `digest` and `bob:hash`, or `ip` and `10.0.0.1`. */
 export type Identity = Id
@@ -73,8 +73,10 @@ export function identitiesLength(identities: readonly Identity[]): number {
  */
 export function ipIdentity(remoteAddress: string): Identity {
   if (plainIpv4.test(remoteAddress)) return { scheme: 'ip', id: remoteAddress }
-  const address = parsePeerAddress(remoteAddress)
-  return { scheme: 'ip', id: address === undefined ? remoteAddress : formatIpAddress(address) }
+  return {
+    scheme: 'ip',
+    id: parsePeerAddress(remoteAddress)?.toNormalizedString() ?? remoteAddress,
+  }
 }
 
 /**

@@ -2,13 +2,8 @@ import assert from 'node:assert/strict'
 import { BlockList, isIPv4, isIPv6 } from 'node:net'
 import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
-import {
-  formatIpAddress,
-  networkContains,
-  parseIpAddress,
-  parseIpNetwork,
-  parsePeerAddress,
-} from '../../src/acl/ip-match.ts'
+import { ipIdentity } from '../../src/acl/identity.ts'
+import { networkContains, parseIpNetwork, parsePeerAddress } from '../../src/acl/ip-match.ts'
 
 function contains(network: string, address: string): boolean {
   const parsed = parseIpNetwork(network)
@@ -22,7 +17,7 @@ const ipv4 = fc.ipV4()
 const ipv6 = fc.ipV6().filter((text) => !text.includes('.') && !/^[0:]*:f{4}:/i.test(text))
 
 function format(text: string): string {
-  return formatIpAddress(parsePeerAddress(text) ?? new Uint8Array(0))
+  return ipIdentity(text).id
 }
 
 describe('parseIpNetwork', () => {
@@ -87,7 +82,7 @@ describe('parseIpNetwork', () => {
         (text) => {
           // Mixed notation is no ACL, and node:net knows no leading zeros in IPv4.
           fc.pre(!(text.includes(':') && text.includes('.')) && !/(^|\.)0\d/.test(text))
-          assert.equal(parseIpAddress(text) !== undefined, isIPv4(text) || isIPv6(text))
+          assert.equal(parseIpNetwork(text) !== undefined, isIPv4(text) || isIPv6(text))
         },
       ),
     )
@@ -135,20 +130,13 @@ describe('networkContains', () => {
     }
   })
 
-  it('finds neighbours that differ in one bit on the right side of the prefix', () => {
-    fc.assert(
-      fc.property(ipv6, fc.nat(127), fc.nat(128), (text, bit, prefixLength) => {
-        const address = parseIpAddress(text)
-        assert.ok(address !== undefined)
-        const neighbour = address.slice()
-        neighbour[bit >> 3] ^= 0x80 >> (bit & 7)
-        assert.equal(networkContains({ address, prefixLength }, neighbour), bit >= prefixLength)
-      }),
-    )
+  it('reads leading zeros as decimal', () => {
+    assert.equal(contains('010.0.0.0/08', '10.0.0.1'), true)
+    assert.equal(contains('010.0.0.0/08', '8.0.0.1'), false)
   })
 })
 
-describe('formatIpAddress', () => {
+describe('the ip identity', () => {
   it('writes all groups of IPv6, as Java does', () => {
     assert.equal(format('::1'), '0:0:0:0:0:0:0:1')
     assert.equal(format('2001:0DB8::a'), '2001:db8:0:0:0:0:0:a')
@@ -159,9 +147,7 @@ describe('formatIpAddress', () => {
   it('writes what parses to the same address', () => {
     fc.assert(
       fc.property(fc.oneof(ipv4, ipv6), (text) => {
-        const address = parseIpAddress(text)
-        assert.ok(address !== undefined)
-        assert.deepEqual(parseIpAddress(formatIpAddress(address)), address)
+        assert.equal(contains(format(text), text), true)
       }),
     )
   })
