@@ -60,7 +60,7 @@ for (const underTest of [...serversOfEitherKind, partitioned])
       test(`the manual's command repairs a history when ${user} runs it`, { timeout }, async () => {
         const locked = scene()
         await lockOut(locked)
-        const page = readFileSync(join(repositoryRoot, 'docs/reference/upgrade-notes.md'), 'utf8')
+        const page = readFileSync(join(repositoryRoot, 'docs/reference/recipes.md'), 'utf8')
         const letters = ['cdrwa', 'cdrw', 'cdrw', 'r']
         const command = /^quorate (shell .*)$/m
           .exec(page)![1]!
