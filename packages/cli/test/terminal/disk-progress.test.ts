@@ -19,6 +19,6 @@ it('shows the bytes that blocking work reads, only on a terminal', async () => {
       startProgress('Reading', { terminal, nowMs: () => (timeMs += 1_000) }),
       read,
     )
-    assert.match(shown, isTTY ? /Reading: 1 KiB.*\r.*Reading: 2 KiB/ : /^$/)
+    assert.match(shown, isTTY ? /Reading: 1KB.*\r.*Reading: 2KB/ : /^$/)
   }
 })
