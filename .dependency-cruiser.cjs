@@ -54,7 +54,7 @@ const allow = {
     'backup',
     'data-tools',
   ],
-  console: ['admin'],
+  console: ['protocol', 'admin'],
   'data-tools': [
     'client',
     'protocol',

@@ -5,6 +5,7 @@ import type {
   AutopilotMember,
 } from '@quorate/admin/v1/contract/autopilot'
 import { printableText } from '@quorate/log/tools/printable-text'
+import { formatAge } from '@quorate/protocol/platform/message-parts'
 import { alignedLines, type Cell } from './columns.ts'
 
 const decisionsShown = 5
@@ -36,19 +37,11 @@ function summary(autopilot: Autopilot): readonly string[] {
 }
 
 function memberCells({ id, isVoter, zone, state, isHealthy, forMs }: AutopilotMember): Cell[] {
-  const duration = forMs === null ? '' : ` for ${durationText(forMs)}`
+  const duration = forMs === null ? '' : ` for ${formatAge(forMs)}`
   const health = isHealthy === null ? null : `${isHealthy ? 'healthy' : 'unhealthy'}${duration}`
   return [id, isVoter ? 'voter' : 'observer', zone, state, health]
 }
 
 function decisionCells({ time, action, serverId, reason }: AutopilotDecision): Cell[] {
   return [new Date(time).toISOString().replace(/\.\d+/, ''), action, serverId, reason]
-}
-
-export function durationText(ms: number): string {
-  const seconds = Math.floor(ms / 1_000)
-  if (seconds < 120) return `${seconds} s`
-  if (seconds < 7_200) return `${Math.floor(seconds / 60)} min`
-  if (seconds < 172_800) return `${Math.floor(seconds / 3_600)} h`
-  return `${Math.floor(seconds / 86_400)} d`
 }

@@ -1,7 +1,7 @@
 /** The backups in the output of `quorate status`. */
 import type { ServingMember } from '@quorate/server/four-letter-words/probe-member'
+import { formatAge, formatDuration } from '@quorate/protocol/platform/message-parts'
 import type { AssessedMember } from './assessment.ts'
-import { durationText } from './autopilot-lines.ts'
 
 type Backups = NonNullable<ServingMember['backups']>
 
@@ -22,8 +22,8 @@ export function backupLines(backups: Backups | undefined): readonly string[] {
   const news =
     last === undefined
       ? 'None has been taken yet.'
-      : `The last one was taken ${durationText(last.ageMs)} ago${server}, and the log was archived ${durationText(last.logAgeMs)} ago.`
-  return [`Backups: every ${durationText(intervalMs)}. ${news}`]
+      : `The last one was taken ${formatAge(last.ageMs)} ago${server}, and the log was archived ${formatAge(last.logAgeMs)} ago.`
+  return [`Backups: every ${formatDuration(intervalMs)}. ${news}`]
 }
 
 /** Says that backups fail or fall behind. That does not affect clients, so it does not change the ensemble's health. */

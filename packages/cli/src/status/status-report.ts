@@ -6,8 +6,9 @@ import { formatZxid } from '@quorate/protocol/txn/zxid'
 import { listRisks, type OpenRisk } from '@quorate/server/monitoring/open-risks'
 import { historyReportOf } from '@quorate/server/monitoring/two-histories'
 import type { UndoReach } from '@quorate/server/monitoring/undo-reach'
+import { formatAge } from '@quorate/protocol/platform/message-parts'
 import type { AssessedMember, Assessment } from './assessment.ts'
-import { autopilotLines, durationText } from './autopilot-lines.ts'
+import { autopilotLines } from './autopilot-lines.ts'
 import { backupLines, backupNotes, backupsOf } from './backup-lines.ts'
 import { alignedLines, type Cell } from './columns.ts'
 import { conflictsOf } from './history-notes.ts'
@@ -63,7 +64,7 @@ function undoLines({ undoFromMs }: Status): readonly string[] {
   if (undoFromMs === undefined) return []
   if (undoFromMs === null)
     return ['Undo: needs a backup, because the history is off (quorate.history.maxSizeMb=0).']
-  const age = durationText(Math.max(0, Date.now() - undoFromMs))
+  const age = formatAge(Date.now() - undoFromMs)
   return [`Undo: reaches back ${age}, to ${new Date(undoFromMs).toISOString()}.`]
 }
 

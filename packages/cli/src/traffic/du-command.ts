@@ -1,6 +1,6 @@
 /** `quorate du`. */
 import type { TreeUsage, TreeUsageQuery } from '@quorate/admin/v1/contract/tree-usage'
-import { counted } from '@quorate/protocol/platform/message-parts'
+import { counted, formatAge } from '@quorate/protocol/platform/message-parts'
 import { printableJson } from '@quorate/log/tools/printable-text'
 import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { type Command, defineCommand } from '../arguments/command.ts'
@@ -10,7 +10,6 @@ import { whole } from '../arguments/values.ts'
 import { callApi } from '../connection/admin-api.ts'
 import { adminOptions, adminTargetOf, adminServerOf } from '../connection/admin-target.ts'
 import { ChrootPaths } from '../connection/chroot-paths.ts'
-import { durationText } from '../status/autopilot-lines.ts'
 import { alignedLines } from '../status/columns.ts'
 import { printLines } from '../terminal/text-output.ts'
 import { sizeText } from './amounts.ts'
@@ -100,7 +99,7 @@ function* tableOf({ subtrees, nowMs, omittedCount }: TreeUsage): Iterable<string
       row.watches,
       row.stale,
       row.childCount,
-      row.changedAtMs > 0 ? durationText(Math.max(0, nowMs - row.changedAtMs)) : null,
+      row.changedAtMs > 0 ? formatAge(nowMs - row.changedAtMs) : null,
       row.path,
     ]),
   ])

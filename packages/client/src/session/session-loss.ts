@@ -1,5 +1,6 @@
 /** Explains why a session was lost, from the client's timers, the server's reason and any pause of this process. */
 import { SessionRefusal } from '@quorate/protocol/client/connect-records'
+import { formatDuration } from '@quorate/protocol/platform/message-parts'
 import type { ServerAddress } from '../world.ts'
 
 /** Why a session was lost. */
@@ -88,23 +89,23 @@ function isOverdue({ unansweredMs, timeoutMs }: SessionLossEvidence): boolean {
 function sentence(reason: SessionLossReason, evidence: SessionLossEvidence): string {
   const { timeoutMs, silentMs, stallMs, refusedBy, refusal } = evidence
   const server = refusedBy === undefined ? 'a server' : `${refusedBy.host}:${refusedBy.port}`
-  const timeout = `the session timeout is ${seconds(timeoutMs)}`
-  const silent = `no server responded for ${seconds(silentMs)} (${timeout})`
-  const heard = `although a server responded ${seconds(silentMs)} ago`
+  const timeout = `the session timeout is ${formatDuration(timeoutMs)}`
+  const silent = `no server responded for ${formatDuration(silentMs)} (${timeout})`
+  const heard = `although a server responded ${formatDuration(silentMs)} ago`
   switch (reason) {
     case 'silence':
       return `${silent}. Check the network and the servers`
     case 'notServing':
       return `${silent}. Connections were accepted, but the session was not resumed. This happens when the servers have no leader, when their data is older than what this client has seen, or when a proxy reaches no server. Check that a majority of the servers are running and can reach each other`
     case 'loginFailed':
-      return `the client could not log in again for ${seconds(silentMs)} (${timeout}). Check whether its password was rotated or its user was revoked`
+      return `the client could not log in again for ${formatDuration(silentMs)} (${timeout}). Check whether its password was rotated or its user was revoked`
     case 'removalDenied':
       return `the client gave it up, because it may not delete ${evidence.blockingPath}, which blocks other clients. Check its grants and the ACL of the parent`
     case 'stall':
-      return `this process was paused for at least ${seconds(stallMs)} (${timeout}). Find what blocks its event loop, or request a longer timeout`
+      return `this process was paused for at least ${formatDuration(stallMs)} (${timeout}). Find what blocks its event loop, or request a longer timeout`
     case 'expiredByServer':
       return isOverdue(evidence)
-        ? `${server} expired the session: no request was answered for ${seconds(evidence.unansweredMs)} (${timeout})`
+        ? `${server} expired the session: no request was answered for ${formatDuration(evidence.unansweredMs)} (${timeout})`
         : `${server} expired the session ${heard}: the leader received no heartbeat in time (${timeout}). Either this machine was suspended, or that server was partitioned from the leader. An administrator can also end a session`
     case 'closedElsewhere':
       return refusal === SessionRefusal.closed
@@ -134,8 +135,4 @@ function takeoverRefusalText(refusal: number | undefined): string {
     default:
       return 'it does not exist, or the password is wrong'
   }
-}
-
-function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)} s`
 }

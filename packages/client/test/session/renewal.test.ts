@@ -75,7 +75,7 @@ describe('an expired session', () => {
       assert.equal(error.cause.reason, 'closedElsewhere')
       assert.match(
         error.message,
-        /Cause: a:1 does not know the session although a server responded 0\.1 s ago/,
+        /Cause: a:1 does not know the session although a server responded 1\d\d ms ago/,
       )
       return true
     })
@@ -93,7 +93,7 @@ describe('an expired session', () => {
       assert.equal(error.cause.reason, 'expiredByServer')
       assert.match(
         error.message,
-        /Cause: a:1 expired the session: no request was answered for 30\.\d s/,
+        /Cause: a:1 expired the session: no request was answered for 30(?:\.\d)? s/,
       )
       return true
     })

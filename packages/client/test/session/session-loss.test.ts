@@ -47,7 +47,7 @@ describe('the loss of a session', () => {
     [
       'a machine that slept, whose clock did too',
       { refusal: SessionRefusal.expired, silentMs: 1_000 },
-      /^a:1 expired the session although a server responded 1\.0 s ago: .* machine was suspended/,
+      /^a:1 expired the session although a server responded 1 s ago: .* machine was suspended/,
     ],
     ['the same, on servers of Apache’s', { silentMs: 1_000 }, /this machine was suspended/],
     [

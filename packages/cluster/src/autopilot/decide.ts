@@ -12,6 +12,7 @@
  * can be logged whenever it differs.
  */
 import { sparesNeeded } from '@quorate/consensus/quorum/health'
+import { formatDuration } from '@quorate/protocol/platform/message-parts'
 import type { Policy } from './policy.ts'
 import { failureTolerance, objectionTo, votersOf } from './safety.ts'
 import type { Action, Change, Step, Wait, WaitCode } from './step.ts'
@@ -131,10 +132,10 @@ function* addVoter({ view, policy, voters, candidates, spares }: Situation): Ite
   const healthy = voters.filter(({ isHealthy }) => isHealthy)
   const spare = leastCrowded(spares, healthy)
   if (spare !== undefined && spares.length >= needed) {
-    const reason = `${shortage}, and server ${spare.id} has been caught up for ${seconds(spare.forMs)}.`
+    const reason = `${shortage}, and server ${spare.id} has been caught up for ${formatDuration(spare.forMs)}.`
     yield change(view, 'promote', spare, reason)
   } else if (candidates.length >= needed) {
-    const reason = `${shortage}. An observer must stay caught up for ${seconds(policy.stableAfterMs)} before it is promoted.`
+    const reason = `${shortage}. An observer must stay caught up for ${formatDuration(policy.stableAfterMs)} before it is promoted.`
     yield wait('stabilizing', reason)
   } else {
     const missing = needed - candidates.length === 1 ? 'another server' : 'two more servers'
@@ -146,9 +147,9 @@ function* addVoter({ view, policy, voters, candidates, spares }: Situation): Ite
 function* replaceFailedVoters({ view, policy, voters, spares }: Situation): Iterable<Step> {
   const down = voters.filter(({ isHealthy }) => !isHealthy).toSorted((a, b) => b.forMs - a.forMs)
   for (const voter of down) {
-    const failure = `Voter ${voter.id} has been unhealthy for ${seconds(voter.forMs)}`
+    const failure = `Voter ${voter.id} has been unhealthy for ${formatDuration(voter.forMs)}`
     if (voter.forMs < policy.deadAfterMs) {
-      const reason = `Voter ${voter.id} is not healthy. It can be replaced after ${seconds(policy.deadAfterMs)}.`
+      const reason = `Voter ${voter.id} is not healthy. It can be replaced after ${formatDuration(policy.deadAfterMs)}.`
       yield wait('voter-unhealthy', reason)
     } else if (voters.length > policy.voters) {
       yield change(view, 'demote', voter, `${failure}, and there are enough other voters.`)
@@ -191,7 +192,7 @@ function* removeSilentObservers({ view, policy }: Situation): Iterable<Step> {
   if (view.hasHiddenObservers) return
   for (const member of view.members) {
     if (member.isVoter || member.isHealthy || member.silentMs < policy.removeAfterMs) continue
-    const reason = `Observer ${member.id} has been silent for ${seconds(member.silentMs)}.`
+    const reason = `Observer ${member.id} has been silent for ${formatDuration(member.silentMs)}.`
     yield change(view, 'remove', member, reason)
   }
 }
@@ -211,8 +212,4 @@ function wait(code: WaitCode, reason: string): Wait {
 
 function counted(voters: number): string {
   return voters === 1 ? '1 voter' : `${voters} voters`
-}
-
-function seconds(ms: number): string {
-  return `${Math.round(ms / 100) / 10} s`
 }

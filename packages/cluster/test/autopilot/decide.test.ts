@@ -52,7 +52,7 @@ test('a step names its reason and the version that it depends on', () => {
     action: 'demote',
     serverId: 3,
     version: 7,
-    reason: 'Voter 3 has been unhealthy for 300 s, and a spare is ready.',
+    reason: 'Voter 3 has been unhealthy for 5 min, and a spare is ready.',
   })
 })
 

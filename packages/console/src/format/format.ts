@@ -1,11 +1,13 @@
 /** Numbers, durations and times as text. Times are in the browser's time zone. */
+import { formatAge } from '@quorate/protocol/platform/message-parts'
 import bytes from 'bytes'
+
+export { formatDuration } from '@quorate/protocol/platform/message-parts'
 
 /** Stands for a value that the server does not know. */
 export const unknownValue = '–'
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
-const threeDigits = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 })
 const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
 
 export function formatCount(count: number | null | undefined): string {
@@ -33,20 +35,6 @@ export function formatBytes(count: number): string {
   return bytes(count, options)?.replace(/(?<! )B/, 'iB') ?? unknownValue
 }
 
-export function formatDuration(ms: number): string {
-  if (ms < 999.5) return `${threeDigits.format(ms)} ms`
-  if (ms < 59_950) return `${threeDigits.format(ms / 1_000)} s`
-  const seconds = Math.round(ms / 1_000)
-  if (seconds < 3_600) return twoUnits(seconds, 60, 'min', 's')
-  if (seconds < 86_400) return twoUnits(Math.floor(seconds / 60), 60, 'h', 'min')
-  return twoUnits(Math.floor(seconds / 3_600), 24, 'd', 'h')
-}
-
-function twoUnits(count: number, ratio: number, large: string, small: string): string {
-  const rest = count % ratio
-  return `${Math.floor(count / ratio)} ${large}${rest === 0 ? '' : ` ${rest} ${small}`}`
-}
-
 /** Such as `14:03:59`. */
 export function formatTime(epochMs: number): string {
   const date = new Date(epochMs)
@@ -65,9 +53,8 @@ export function formatDateTime(epochMs: number): string {
 
 /** @param nowMs the server's time where it is known, since the browser's clock may differ */
 export function formatAgo(epochMs: number, nowMs: number = Date.now()): string {
-  const seconds = Math.floor((nowMs - epochMs) / 1_000)
-  if (seconds < 2) return 'just now'
-  return `${formatDuration((seconds < 60 ? seconds : seconds - (seconds % 60)) * 1_000)} ago`
+  const ageMs = nowMs - epochMs
+  return ageMs < 2_000 ? 'just now' : `${formatAge(ageMs)} ago`
 }
 
 function twoDigits(value: number): string {
