@@ -57,7 +57,10 @@ export class SnappyFraming {
   }
 }
 
-/** The bytes of a raw block, or undefined when it is damaged. */
+/**
+ * The bytes of a raw block, or undefined when it is damaged. `snappyjs` is not used for this, because it reads the length of a literal
+ * as a signed number, and then loops for ever on some damaged blocks.
+ */
 function decompressBlock(block: Uint8Array): Uint8Array | undefined {
   const length = readVarint(block)
   if (length === undefined || length.value > blockBytesMax) return undefined

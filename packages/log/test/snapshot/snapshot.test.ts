@@ -133,6 +133,15 @@ test('a snapshot with any byte flipped is refused', () => {
   }
 })
 
+test('a snappy block whose literal has a length of almost 4 GiB is refused', () => {
+  const header = fixture('snapshot.0.snappy').subarray(0, 16)
+  const bytes = Uint8Array.of(...header, 0, 0, 0, 6, 1, 0xfc, 0xfa, 0xff, 0xff, 0xff)
+  assert.throws(() => load(diskWith('snapshot.0.snappy', bytes)), {
+    code: 'SNAPSHOT_COMPRESSION',
+    message: /not valid snappy data/,
+  })
+})
+
 test('compressed snapshots with any byte flipped hold the same tree or are refused', () => {
   for (const name of ['snapshot.0.gz', 'snapshot.0.snappy']) {
     const bytes = fixture(name)
