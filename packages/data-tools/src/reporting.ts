@@ -3,7 +3,7 @@
 export interface Messages {
   /** Prints a line on standard output. */
   readonly say: (text: string) => void
-  /** Prints a line on standard error, after the command's name. A file system error in the text is reworded. */
+  /** Prints a line on standard error, after the command's name. */
   readonly warn: (text: string) => void
 }
 

@@ -1,5 +1,6 @@
 /** Runs a command: reads its arguments, reports its errors and chooses its exit code. */
 import { ignoreClosedOutput } from '../terminal/closed-output.ts'
+import { failureText } from '../terminal/file-error.ts'
 import { type Messages, messagesOf } from '../terminal/messages.ts'
 import {
   isOutputClosed,
@@ -50,8 +51,7 @@ export function defineCommand<A>(
     } catch (error) {
       if (isOutputClosed(error)) return 0
       if (!isFailure(error)) throw error
-      // The message of a system error starts with its code, which `warn` replaces.
-      messages.warn('syscall' in error ? error.message : `${error.message} (${error.code})`)
+      messages.warn(failureText(error))
       return usageCodes.has(error.code) ? 2 : (exitCodeOf(error) ?? 1)
     }
   }
@@ -95,7 +95,7 @@ export function defineGroup(syntax: GroupSyntax<CommandEntry>): Command {
       output.notice(`\n${groupHelp(syntax)}`)
     } else {
       const error = UsageError.withAdvice(unknownCommand(syntax, args), syntax.name, 'commands')
-      warn(`${error.message} (${error.code})`)
+      warn(failureText(error))
     }
     return 2
   }

@@ -12,7 +12,7 @@ import { BucketError } from '@quorate/server/features/backup/bucket/bucket-error
 import type { AdminRequest } from '../connection/admin-request.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { startProgress } from '../terminal/progress.ts'
-import { writeOutput } from '../terminal/text-output.ts'
+import { isOutputClosed, writeOutput } from '../terminal/text-output.ts'
 import { atLocation, isFolder } from './bucket-location.ts'
 import { DataToolError } from './data-tool-error.ts'
 import { verifyBackup } from './verify-backup.ts'
@@ -103,6 +103,7 @@ async function copyToOutput(path: string): Promise<void> {
     throw new DataToolError(
       'OUTPUT_UNWRITABLE',
       `The backup on standard output is incomplete: ${reasonOf(error)}.`,
+      isOutputClosed(error) ? undefined : error,
     )
   }
 }

@@ -102,15 +102,18 @@ export class CertificateDirectory {
 
   #ownCertificate(file: string): X509Certificate {
     let reason = `it was not issued by the CA in ${this.path}`
+    let cause: unknown
     try {
       const certificate = new X509Certificate(readFileSync(file))
       if (certificate.verify(new X509Certificate(this.#ca.cert).publicKey)) return certificate
     } catch (error) {
+      cause = error
       reason = `it cannot be read as a certificate (${(error as Error).message})`
     }
     throw new CertificateError(
       'CERTIFICATE_FOREIGN',
       `${file} will not be overwritten, because ${reason}. Move it away and run the command again.`,
+      { cause },
     )
   }
 }

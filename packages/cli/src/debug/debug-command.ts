@@ -11,7 +11,7 @@ import { PrivateFile } from '../backup/private-file.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { statusSyntax } from '../status/status-arguments.ts'
 import { statusJson, statusLines } from '../status/status-report.ts'
-import { unlessClosed, writeOutput } from '../terminal/text-output.ts'
+import { isOutputClosed, unlessClosed, writeOutput } from '../terminal/text-output.ts'
 import { collect, type Collection } from './ensemble-files.ts'
 import { redactedJson, redactedText } from './redaction.ts'
 import { defaultUnit, unitFiles } from './unit-files.ts'
@@ -131,6 +131,7 @@ function pipeArchive(archive: Uint8Array): void {
     throw new DataToolError(
       'OUTPUT_UNWRITABLE',
       `The archive on standard output is incomplete: ${reasonOf(error)}.`,
+      isOutputClosed(error) ? undefined : error,
     )
   }
 }

@@ -18,7 +18,7 @@ import { checkPartitioning } from '@quorate/server/storage/partition-check'
 import { checkStorage } from '@quorate/server/storage/tree-stores'
 import { isBucketUrl } from '@quorate/config/storage/bucket-url'
 import { restoredZxidOf } from '@quorate/server/storage/restored-data'
-import { explainFileError } from '../terminal/file-error.ts'
+import { failureText } from '../terminal/file-error.ts'
 import { dataSection } from './found-data.ts'
 
 interface Finding {
@@ -66,7 +66,7 @@ export async function checkReport({
   const verdict =
     errors.length === 0
       ? `The configuration is valid for ${role}, with ${count === 0 ? 'no' : count} warning${count === 1 ? '' : 's'}.\n`
-      : errors.map((error) => `error: ${printableText(explainFileError(error))}\n`).join('')
+      : errors.map((error) => `error: ${printableText(error)}\n`).join('')
   const text = [
     section(
       'Settings',
@@ -105,7 +105,7 @@ async function securityFindings(config: ServerConfig) {
     return { warnings, errors: [] }
   } catch (error) {
     if (!(error instanceof ServerError)) throw error
-    return { warnings, errors: [`${error.message} (${error.code})`] }
+    return { warnings, errors: [failureText(error)] }
   }
 }
 
@@ -121,7 +121,7 @@ function problemsOf(check: typeof checkStorage, config: ServerConfig): readonly 
     return []
   } catch (error) {
     if (!(error instanceof ServerError)) throw error
-    return [`${error.message} (${error.code})`]
+    return [failureText(error)]
   }
 }
 

@@ -16,6 +16,7 @@ import { prepareReload } from '@quorate/server/features/index'
 import { ConfigReloader } from '@quorate/server/lifecycle/config-reloader'
 import { buildVersion } from '@quorate/server/monitoring/server-version'
 import { type Command, defineCommand } from '../arguments/command.ts'
+import { failureText } from '../terminal/file-error.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { type CheckReport, checkReport, warningLines } from './check-report.ts'
 import { relativePathWarnings } from './found-data.ts'
@@ -110,7 +111,7 @@ async function serve(
     if (!(error instanceof ServerError)) throw error
     log.write({ level: 'fatal', code: error.code, message: error.message })
     notifyFailure(error.message)
-    warn(`${error.message} (${error.code})`)
+    warn(failureText(error))
     await flush(log, error.exitCode)
     return error.exitCode
   }

@@ -1,7 +1,4 @@
-/**
- * Rewords Node's file system errors. It works on the text of a message, because most of these errors arrive inside the message of
- * another error, often from another package.
- */
+/** Words a failure for the operator. If a file system error has caused it, a plain reason replaces Node's message. */
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 
@@ -47,38 +44,45 @@ const explanationsByErrno: Readonly<Record<string, Explanation>> = {
   ENAMETOOLONG: unusable('% has too long a name'),
 }
 
-const errnos = Object.keys(explanationsByErrno).join('|')
-
-/**
- * Such as `ENOENT: no such file or directory, rename '/a' -> '/b'`. An error of an open file has no path, and some messages also
- * leave out the system call, or give only the code in parentheses.
- */
-const systemMessage = new RegExp(
-  String.raw`(?<![\w/-])(${errnos})(?:: [a-z][a-z -]*[a-z](?:, [a-z]+(?: '(.*?)'(?: -> '(.*?)')?(?=[\s.,;:)]|$))?)?|(?=\)\.))`,
-)
-
-/**
- * Replaces the system's message with a reason. It adds a remedy unless the text says what to check, and a code unless the text ends
- * with one.
- */
-export function explainFileError(text: string): string {
-  const match = systemMessage.exec(text)
-  if (match === null) return text
-  const [found, errno, source, destination] = match
-  const [code, reason, remedy] = explanationsByErrno[errno!]!
-  const before = text.slice(0, match.index)
-  const [, after = '', ownCode = code] = /^(.*?)\.?(?: \(([A-Z_]+)\))?$/s.exec(
-    text.slice(match.index + found.length),
-  )!
-  const path = destination !== undefined && existsSync(source!) ? destination : source
-  const subject = subjectOf(path, errno!, before)
-  const sentence = `${before}${reason.replace('%', () => subject)}${after}.`
-  const advice = /\. (?:Check|Correct) /.test(after) ? '' : ` ${remedy}`
-  return `${sentence.replace(/^th(?=e |is |ere )/, 'Th')}${advice} (${ownCode})`
+/** An error of a system call. One of an open file has no path, and one of a rename or a link has two. */
+interface FileError extends Error {
+  readonly code: string
+  readonly path?: string
+  readonly dest?: string
 }
 
-function subjectOf(path: string | undefined, errno: string, before: string): string {
+/**
+ * Returns the message and the code of a failure. If the message quotes a file system error among the failure's causes, it gets a
+ * reason instead, and a remedy unless it says what to check.
+ */
+export function failureText(failure: Error & { readonly code?: string }): string {
+  const { message } = failure
+  // The message of a system error starts with its code.
+  const ownCode = 'syscall' in failure ? undefined : failure.code
+  const cause = fileErrorOf(failure)
+  if (cause === undefined || !message.includes(cause.message))
+    return ownCode === undefined ? message : `${message} (${ownCode})`
+  const [code, reason, remedy] = explanationsByErrno[cause.code]!
+  const before = message.slice(0, message.indexOf(cause.message))
+  const after = message.slice(before.length + cause.message.length).replace(/\.$/, '')
+  const sentence = `${before}${reason.replace('%', () => subjectOf(cause, before))}${after}.`
+  const advice = /\. (?:Check|Correct) /.test(after) ? '' : ` ${remedy}`
+  return `${sentence.replace(/^th(?=e |is |ere )/, 'Th')}${advice} (${ownCode ?? code})`
+}
+
+function fileErrorOf(error: unknown): FileError | undefined {
+  if (!(error instanceof Error)) return undefined
+  const { code = '', syscall } = error as NodeJS.ErrnoException
+  // The errors of `spawn` and of sockets have the same codes, but their messages start with the system call.
+  const isOfFile = syscall !== undefined && error.message.startsWith(code)
+  return isOfFile && Object.hasOwn(explanationsByErrno, code)
+    ? (error as FileError)
+    : fileErrorOf(error.cause)
+}
+
+function subjectOf({ code, path: source, dest }: FileError, before: string): string {
+  const path = dest !== undefined && existsSync(source!) ? dest : source
   if (path === undefined) return before === '' ? 'the path' : 'it'
-  if (errno === 'ENOENT' && !existsSync(dirname(path))) return `the directory ${dirname(path)}`
+  if (code === 'ENOENT' && !existsSync(dirname(path))) return `the directory ${dirname(path)}`
   return before.includes(path) ? 'it' : path
 }

@@ -1,11 +1,13 @@
 import type { Messages } from '@quorate/data-tools/reporting'
 import { LogError } from '@quorate/log/log-error'
+import { failureText } from './file-error.ts'
 import { isOutputClosed } from './text-output.ts'
 
 /** An error message that includes the file's path. */
 function problemText(path: string, error: unknown): string {
   const message = error instanceof Error ? error.message : String(error)
-  return error instanceof LogError && error.file !== undefined ? message : `${path}: ${message}`
+  const hasPath = error instanceof LogError && error.file !== undefined
+  return failureText(new Error(hasPath ? message : `${path}: ${message}`, { cause: error }))
 }
 
 /**

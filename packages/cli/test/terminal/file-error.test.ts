@@ -5,25 +5,42 @@ import { it } from 'node:test'
 import { defineCommand } from '../../src/arguments/command.ts'
 import { defineSyntax } from '../../src/arguments/syntax.ts'
 import { quorate } from '../../src/commands.ts'
-import { explainFileError } from '../../src/terminal/file-error.ts'
+import { failureText } from '../../src/terminal/file-error.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()
 
-it('keeps the code and the remedy of the message that it rewords', () => {
-  for (const [text, expected] of [
-    [
-      "Cannot write /a: EACCES: permission denied, open '/a'. (OUTPUT_UNWRITABLE)",
-      /^Cannot write \/a: this user has no permission for it\. Check the owner.* \(OUTPUT_UNWRITABLE\)$/,
-    ],
-    [
-      'The file cannot be read (EACCES). Check the path.',
-      /^The file cannot be read \(this user has no permission for it\)\. Check the path\. \(FILE_ACCESS_DENIED\)$/,
-    ],
-    ['Cannot export /ENOENT: it is ephemeral.', /^Cannot export \/ENOENT: it is ephemeral\.$/],
-  ] as const)
-    assert.match(explainFileError(text), expected)
+/** Node's error for a path that leads through a file. */
+function wrongType(): Error {
+  try {
+    readFileSync(join(import.meta.filename, 'below'))
+  } catch (error) {
+    return error as Error
+  }
+  return assert.fail('a file has no children')
+}
+
+const failure = (message: string, cause?: Error): Error =>
+  Object.assign(new Error(message, { cause }), { code: 'SAMPLE_FAILED' })
+
+it('rewords an indirect cause, and keeps the code of the failure', () => {
+  const cause = wrongType()
+  assert.match(
+    failureText(failure(`Cannot read: ${cause.message}.`, new Error('inner', { cause }))),
+    /^Cannot read: \S+below has a file where a directory is expected\. Check the path\. \(SAMPLE_FAILED\)$/,
+  )
+})
+
+it('adds no remedy to a message that has one', () => {
+  const cause = wrongType()
+  const text = failureText(failure(`Cannot read: ${cause.message}. Check --file.`, cause))
+  assert.match(text, /is expected\. Check --file\. \(SAMPLE_FAILED\)$/)
+})
+
+it('does not reword text that only looks like a file system error', () => {
+  const message = 'Cannot export /a ENOENT: it is ephemeral.'
+  assert.equal(failureText(failure(message)), `${message} (SAMPLE_FAILED)`)
 })
 
 it('reports a file error that the command does not handle', async () => {

@@ -57,10 +57,9 @@ export function readFileBytes(path: string): Uint8Array | undefined {
 }
 
 function unreadable(path: string, cause: unknown): ConfigError {
-  const reason = (cause as Error).message.replace(/, \w+(?: '[^]*')?$/, '')
   return new ConfigError(
     'CONFIG_UNREADABLE',
-    `The file ${path} cannot be read: ${reason}. Check its path and permissions.`,
+    `The file ${path} cannot be read: ${(cause as Error).message}. Check its path and permissions.`,
     { cause },
   )
 }

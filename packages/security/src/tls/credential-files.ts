@@ -80,10 +80,8 @@ function read(key: string, path: string): Promise<CredentialFile> {
   })
 }
 
-function unreadable({ code }: NodeJS.ErrnoException): never {
-  throw new StoreError(
-    code === 'ENOENT'
-      ? 'the file does not exist. Check the path.'
-      : `the file cannot be read (${code}). Check the path and its permissions.`,
-  )
+function unreadable(cause: NodeJS.ErrnoException): never {
+  if (cause.code === 'ENOENT') throw new StoreError('the file does not exist. Check the path.')
+  const message = `the file cannot be read (${cause.message}). Check the path and its permissions.`
+  throw Object.assign(new StoreError(message), { cause })
 }
