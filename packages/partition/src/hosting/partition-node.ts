@@ -45,7 +45,6 @@ import { TreePlacement } from '../rules/tree-placement.ts'
 import { environmentOf, observingTerms } from './driver-adapters.ts'
 import { type Admit, LinkAcceptor } from './links/link-acceptor.ts'
 import { LinkDialler } from './links/link-dialler.ts'
-import { LinkGate } from './links/link-gate.ts'
 import type { Preamble } from './links/preamble.ts'
 import type { LocalReplicas } from './local-replicas.ts'
 import { ReplicaHost } from './replica-host.ts'
@@ -78,7 +77,6 @@ export class PartitionNode {
   readonly #endpoint: GroupEndpoint
   readonly #acceptor: LinkAcceptor
   readonly #dialler: LinkDialler
-  readonly #gate: LinkGate
   readonly #host: ReplicaHost
   readonly #census: GroupCensus
   readonly #readiness: ReplicaReadiness
@@ -97,9 +95,8 @@ export class PartitionNode {
     this.#parts = parts
     this.environment = environment
     this.patterns = patterns
-    const gate = (this.#gate = new LinkGate(environment, () => this.root.inspection.enforcesGrants))
-    this.#acceptor = new LinkAcceptor({ environment, timeoutMs, gate })
-    this.#dialler = new LinkDialler({ environment, timeoutMs, gate, peers: root.ensemble?.peers })
+    this.#acceptor = new LinkAcceptor({ environment, timeoutMs })
+    this.#dialler = new LinkDialler({ environment, timeoutMs, peers: root.ensemble?.peers })
     this.#endpoint = new GroupEndpoint({
       group: rootGroup,
       patterns,
@@ -246,7 +243,6 @@ export class PartitionNode {
     if (!this.#isRunning) return
     this.#readiness.loaded()
     this.gateway.ticked()
-    this.#gate.review((serverId, listener) => this.#dialChannel(rootGroup, serverId, listener))
     this.#review()
   }
 

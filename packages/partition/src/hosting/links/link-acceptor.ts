@@ -5,7 +5,6 @@
  */
 import type { Appointment, PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import type { Environment } from '../../ports/environment.ts'
-import type { LinkGate } from './link-gate.ts'
 import { Answer, decodePreamble, type Preamble, preambleLength } from './preamble.ts'
 
 export type Admit = (link: PeerLink) => PeerLinkListener
@@ -14,7 +13,6 @@ export interface LinkAcceptorParts {
   readonly environment: Pick<Environment, 'clock' | 'report'>
   /** How long a peer may take to send its preamble. */
   readonly timeoutMs: number
-  readonly gate: LinkGate
 }
 
 /** At this limit, the connection that has waited longest is closed. */
@@ -76,19 +74,17 @@ class IncomingLink implements PeerLinkListener {
     this.#inputLength += rest - start
     const preamble = decodePreamble(this.#input.subarray(0, this.#inputLength))
     if (preamble === 'incomplete') return
+    if (preamble === 'versionOutdated') {
+      this.#inputLength = 0
+      return rest < end ? this.refuse() : this.#answer(Answer.versionOutdated)
+    }
     if (typeof preamble === 'string') return this.#refuseStranger(preamble)
     // A server waits for the answer before it sends more.
     if (rest < end || this.#link.mayClaim?.(preamble.serverId) === false) return this.refuse()
-    const { gate } = this.#parts
-    if (preamble.needsGrants !== true && gate.needsGrants(preamble)) {
-      this.#inputLength = 0
-      return this.#answer(Answer.grantsNeeded)
-    }
     const admit = this.#route(preamble)
     this.#answer(admit === undefined ? Answer.groupAbsent : Answer.accepted)
     if (admit === undefined) return this.refuse()
     this.#settle()
-    gate.opened(this.#link, preamble)
     this.#listener = admit(new ClaimedLink(this.#link, preamble.serverId))
   }
 
@@ -97,7 +93,6 @@ class IncomingLink implements PeerLinkListener {
   }
 
   closed(reason: string): void {
-    this.#parts.gate.closed(this.#link)
     this.#settle()
     this.#listener?.closed(reason)
   }

@@ -7,20 +7,19 @@ import type {
   PeerLinkListener,
 } from '@quorate/consensus/engine/peer-link'
 import type { Environment } from '../../ports/environment.ts'
-import type { LinkGate } from './link-gate.ts'
 import { Answer, encodePreamble, type Preamble } from './preamble.ts'
 
 export interface LinkDialParts {
   readonly environment: Pick<Environment, 'clock'>
   readonly preamble: Preamble
-  readonly peerId: number
   /** How long the peer may take to answer. */
   readonly timeoutMs: number
-  readonly gate: LinkGate
   /** Connects to the peer's quorum port. */
   readonly connect: (listener: DialListener) => Dialling
   /** The peer has closed the connection without an answer. */
   readonly ignored: () => void
+  /** The peer is a partitioned Quorate server that knows only version 1 of the preamble. */
+  readonly versionRefused: () => void
 }
 
 export class LinkDial implements Dialling, PeerLinkListener {
@@ -58,16 +57,13 @@ export class LinkDial implements Dialling, PeerLinkListener {
   received(bytes: Uint8Array, start: number, end: number): void {
     if (this.#listener !== undefined) return this.#listener.received(bytes, start, end)
     if (this.#isSettled || start === end) return
-    const { gate, preamble, peerId } = this.#parts
-    if (bytes[start] === Answer.grantsNeeded) return this.#send({ ...preamble, needsGrants: true })
-    if (bytes[start] === Answer.versionUnknown && preamble.needsGrants === true)
-      gate.refused(peerId)
+    const { preamble, versionRefused } = this.#parts
+    if (bytes[start] === Answer.versionUnknown) versionRefused()
     if (bytes[start] === Answer.groupAbsent)
       return this.#fail(`it does not run group ${preamble.group}`)
     if (bytes[start] !== Answer.accepted)
       return this.#fail('it uses another version of the protocol between groups')
     this.#settle()
-    gate.opened(this.#link!, { ...preamble, serverId: peerId })
     this.#listener = this.#dialListener.opened(this.#link!)
     if (start + 1 < end) this.#listener.received(bytes, start + 1, end)
   }
@@ -77,7 +73,6 @@ export class LinkDial implements Dialling, PeerLinkListener {
   }
 
   closed(reason: string): void {
-    this.#parts.gate.closed(this.#link!)
     if (this.#listener !== undefined) return this.#listener.closed(reason)
     if (!this.#isSettled) this.#parts.ignored()
     this.#fail(reason)
@@ -89,13 +84,9 @@ export class LinkDial implements Dialling, PeerLinkListener {
     this.#deadline = environment.clock.after(timeoutMs, () =>
       this.#fail(`no answer within ${timeoutMs} ms`),
     )
-    this.#send(preamble)
-    return this
-  }
-
-  #send(preamble: Preamble): void {
     const bytes = encodePreamble(preamble)
-    this.#link!.write(bytes, 0, bytes.length)
+    link.write(bytes, 0, bytes.length)
+    return this
   }
 
   #fail(reason: string): void {

@@ -1,11 +1,12 @@
-/** Opens links to the groups on other servers, and warns about a server that appears not to be partitioned. */
+/** Opens links to the groups on other servers, and warns about a server that appears not to be partitioned, or is too old. */
 import type { Dialling, DialListener } from '@quorate/consensus/engine/peer-link'
 import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type { PeerDriver } from '@quorate/replica/composition/server-driver'
+import { peerTooOld } from '@quorate/consensus/parts/peers/old-peer'
+import { ReportLimiter } from '@quorate/consensus/parts/report-limiter'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { Environment } from '../../ports/environment.ts'
 import { LinkDial } from './link-dial.ts'
-import type { LinkGate } from './link-gate.ts'
 import type { LinkKind } from '../local-replicas.ts'
 
 export interface LinkTarget {
@@ -24,7 +25,6 @@ export interface LinkDiallerParts {
   readonly peers: Pick<PeerDriver, 'dial' | 'dialChanges'> | undefined
   /** How long a peer may take to answer the preamble. */
   readonly timeoutMs: number
-  readonly gate: LinkGate
 }
 
 /** A server that is stopping also leaves a preamble unanswered, but not this often in a row. */
@@ -34,25 +34,25 @@ const serverCountMax = 1_024
 
 export class LinkDialler {
   readonly #parts: LinkDiallerParts
+  readonly #reports: ReportLimiter
   readonly #ignoredCountByServerId = new Map<number, number>()
 
   constructor(parts: LinkDiallerParts) {
     this.#parts = parts
+    this.#reports = new ReportLimiter(parts.environment)
   }
 
   dial(target: LinkTarget, listener: DialListener): Dialling {
     const { kind, group, serverId, layoutId = 0, addresses = [] } = target
-    const { environment, peers, timeoutMs, gate } = this.#parts
+    const { environment, peers, timeoutMs } = this.#parts
     if (peers === undefined)
       return environment.clock.after(0, () => listener.failed('this server is standalone'))
-    const needsGrants = gate.needsGrants(target)
     return new LinkDial(
       {
         environment,
         timeoutMs,
-        preamble: { kind, group, serverId: environment.serverId, layoutId, needsGrants },
-        peerId: serverId,
-        gate,
+        preamble: { kind, group, serverId: environment.serverId, layoutId },
+        versionRefused: () => this.#reports.report(peerTooOld(serverId)),
         connect: (connecting) =>
           kind === 'changes' && peers.dialChanges !== undefined
             ? peers.dialChanges(serverId, connecting)

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import type { PeerLink } from '@quorate/consensus/engine/peer-link'
+import type { DialListener, PeerLink } from '@quorate/consensus/engine/peer-link'
 import * as fc from 'fast-check'
 import { LinkAcceptor } from '../../../src/hosting/links/link-acceptor.ts'
-import { LinkGate } from '../../../src/hosting/links/link-gate.ts'
 import {
   Answer,
   decodePreamble,
@@ -11,6 +10,7 @@ import {
   type Preamble,
   preambleLength,
 } from '../../../src/hosting/links/preamble.ts'
+import { LinkDialler } from '../../../src/hosting/links/link-dialler.ts'
 
 const preambles = fc.record(
   {
@@ -23,11 +23,7 @@ const preambles = fc.record(
 )
 
 /** Sends the chunks to an acceptor that runs every group but 9. */
-function offer(
-  chunks: readonly Uint8Array[],
-  mayClaim = (_id: number) => true,
-  mode = { isEnforced: false },
-) {
+function offer(chunks: readonly Uint8Array[], mayClaim = (_id: number) => true) {
   const seen = {
     answers: [] as number[],
     codes: [] as string[],
@@ -51,8 +47,7 @@ function offer(
     clock: { nowMs: 0, after },
     report: ({ code }: { code: string }) => seen.codes.push(code),
   }
-  const gate = new LinkGate(environment, () => mode.isEnforced)
-  const acceptor = new LinkAcceptor({ environment, timeoutMs: 1, gate })
+  const acceptor = new LinkAcceptor({ environment, timeoutMs: 1 })
   const listener = acceptor.accept(link, (preamble) => {
     if (preamble.group === 9) return undefined
     return (admitted) => {
@@ -61,7 +56,37 @@ function offer(
     }
   })
   for (const chunk of chunks) listener.received(chunk, 0, chunk.length)
-  return Object.assign(seen, { gate })
+  return seen
+}
+
+/** Dials a server that gives this answer. @returns the log codes, and then the outcome */
+function dialAnswered(answer: number): string[] {
+  const events: string[] = []
+  const pending = { cancel() {} }
+  const link: PeerLink = { queuedBytes: 0, write: () => true, pause() {}, resume() {}, close() {} }
+  let connecting: DialListener | undefined
+  const dial = (listener: DialListener) => ((connecting = listener), pending)
+  const dialler = new LinkDialler({
+    environment: {
+      serverId: 1,
+      clock: { nowMs: 0, after: () => pending },
+      report: ({ code }) => void events.push(code),
+    },
+    peers: {
+      dial: (_port, _id, listener) => dial(listener),
+      dialChanges: (_id, listener) => dial(listener),
+    },
+    timeoutMs: 1,
+  })
+  dialler.dial(
+    { kind: 'channel', group: 1, serverId: 2 },
+    {
+      opened: () => (events.push('opened'), { received() {}, drained() {}, closed() {} }),
+      failed: () => void events.push('failed'),
+    },
+  )
+  connecting!.opened(link).received(Uint8Array.of(answer), 0, 1)
+  return events
 }
 
 describe('the preamble of a link', () => {
@@ -107,25 +132,17 @@ describe('the preamble of a link', () => {
     assert.deepEqual([isClosed, admitted], [true, undefined])
   })
 
-  it('must be repeated in version 2 while grants are enforced', () => {
-    const mode = { isEnforced: true }
-    assert.equal(offer([valid, valid], undefined, mode).admitted, undefined)
-    const { answers } = offer([valid, valid.with(15, 0x32)], undefined, mode)
-    assert.deepEqual(answers, [Answer.grantsNeeded, Answer.accepted])
+  it('opens no link in version 1, but may then be repeated in version 2, as by release 0.9.0', () => {
+    const version1 = valid.with(15, 0x31)
+    assert.equal(offer([version1, version1]).admitted, undefined)
+    const { answers, codes } = offer([version1, valid])
+    assert.deepEqual([answers, codes], [[Answer.versionOutdated, Answer.accepted], []])
   })
 
-  it('outlasts the change to enforcement only if its server accepts version 2', () => {
-    for (const accepts of [true, false]) {
-      const mode = { isEnforced: false }
-      const seen = offer([valid], undefined, mode)
-      seen.gate.review(() => assert.fail('the mode is off'))
-      mode.isEnforced = true
-      seen.gate.review((_id, probe) =>
-        accepts ? probe.opened(offer([valid]).admitted!.link) : probe.failed(''),
-      )
-      assert.equal(seen.isClosed, !accepts)
-      seen.gate.review(() => assert.fail('a server is asked once'))
-    }
+  it('shows that a server is too old only if that server does not know version 2', () => {
+    assert.deepEqual(dialAnswered(Answer.versionUnknown), ['PEER_TOO_OLD', 'failed'])
+    assert.deepEqual(dialAnswered(Answer.groupAbsent), ['failed'])
+    assert.deepEqual(dialAnswered(Answer.accepted), ['opened'])
   })
 
   it('must arrive in time', () => {

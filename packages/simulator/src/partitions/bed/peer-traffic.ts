@@ -2,7 +2,7 @@
  * Watches the connections between servers, where a preamble names the group. It counts messages, knows which connection carries each
  * replica's transactions, and passes the bytes after the handshake to the group's own tap.
  */
-import { Answer as PreambleAnswer, decodePreamble } from '@quorate/partition/hosting/links/preamble'
+import { decodePreamble } from '@quorate/partition/hosting/links/preamble'
 import type { GroupId } from '@quorate/partition/model/records'
 import type { Endpoint, WireTap } from '../../network/endpoint.ts'
 import type { PeerMessageTap } from '../../network/peer-message-tap.ts'
@@ -31,11 +31,6 @@ export class PeerTraffic implements WireTap {
     const route = this.#routeBySender.get(sender)
     if (route !== undefined) return this.#tapOf(route.group)?.sent(sender, bytes, route.kind)
     // The first message is the preamble in one direction, and its answer in the other.
-    if (!sender.isDialler && bytes[0] === PreambleAnswer.grantsNeeded) {
-      // The handshake starts again.
-      if (sender.peer !== undefined) this.#routeBySender.delete(sender.peer)
-      return
-    }
     const preamble = sender.isDialler
       ? decodePreamble(bytes)
       : sender.peer && this.#routeBySender.get(sender.peer)
