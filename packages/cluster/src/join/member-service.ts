@@ -81,8 +81,8 @@ const electionPatienceMs = 3_000
 const drainLeaseMs = 15_000
 /** Joins that may wait for their turn on one member. */
 const queuedJoinsMax = 32
-const cannotEnforce =
-  'The ensemble enforces grants, and this release of Quorate cannot. Upgrade this server, or run "quorate grants mode off".'
+const tooOld =
+  'This release of Quorate is too old for the ensemble. Upgrade this server to the release that the members run.'
 
 export class MemberService {
   readonly #options: MemberServiceOptions
@@ -204,8 +204,8 @@ export class MemberService {
     const agent = ports.agent()
     if (agent === undefined || !ports.isServing())
       return { type: 'busy', reason: 'it has no quorum' }
-    if (request.canEnforce !== true && ports.enforcesGrants?.() === true)
-      return { type: 'refused', code: 'JOIN_REFUSED', reason: cannotEnforce }
+    if (request.canEnforce !== true)
+      return { type: 'refused', code: 'JOIN_REFUSED', reason: tooOld }
     const { sessionSecret, adminPasswordHex } = this.#options
     const reason = sessionConflict(sessionSecret ?? {}, request.sessions)
     if (reason !== undefined) return { type: 'refused', code: 'JOIN_REFUSED', reason }

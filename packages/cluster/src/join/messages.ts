@@ -57,7 +57,7 @@ export interface JoinRequest extends Applicant {
   readonly engine: string
   /** Absent if the server cannot take a session secret. */
   readonly sessions?: SessionTerms | undefined
-  /** Absent if the server cannot enforce grants. */
+  /** Absent if the server cannot enforce grants. It is then refused as too old. */
   readonly canEnforce?: boolean | undefined
 }
 

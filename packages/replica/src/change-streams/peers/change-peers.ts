@@ -16,7 +16,6 @@ interface Host {
   readonly apacheLeaderId: number | undefined
   readonly digests: { readonly answerer: Answerer } | undefined
   entered(): void
-  enforcesGrants(): boolean
 }
 
 /** At this limit, the oldest link that another server has opened is closed. */
@@ -90,7 +89,6 @@ export class ChangePeers {
       driver: this.#host.driver,
       answerers: this.#answerers.concat(this.#host.digests?.answerer ?? [], extra),
       isMember: (serverId) => this.#isMember(serverId),
-      enforcesGrants: () => this.#host.enforcesGrants(),
       ended: (it) => this.#served.delete(it),
     })
     this.#served.add(served)

@@ -2,12 +2,12 @@
  * A connection on which one replica asks another one of its group about retained changes, digests or the next leader.
  *
  *     frame    = int length · (question | answer)
- *     question = long serverId · byte type · the record of the type · [boolean true: the sender can enforce grants]
+ *     question = long serverId · byte type · the record of the type · boolean true: the sender can enforce grants
  *     answer   = byte status · the record of the type, if the status is `ok`
  *
  * 1. One question is in flight at a time.
  * 2. Only a member gets an answer, and only under the ID that its credentials allow.
- * 3. While grants are enforced, a member that cannot enforce them gets no answer.
+ * 3. A member that cannot enforce grants gets no answer. Its release is too old, and the engine reports that.
  */
 import type {
   Appointment,
@@ -180,7 +180,6 @@ export interface ServedLinkParts {
   readonly driver: Pick<ServerDriver, 'after'>
   readonly answerers: readonly Answerer[]
   readonly isMember: (serverId: number) => boolean
-  readonly enforcesGrants: () => boolean
   readonly ended: (link: ServedLink) => void
 }
 
@@ -241,7 +240,7 @@ export class ServedLink implements PeerLinkListener {
     this.#isAnswering = true
     answerer.answer(question, (write) => {
       this.#isAnswering = false
-      if (question.remaining === 0 && this.#parts.enforcesGrants()) this.close()
+      if (question.remaining === 0) this.close()
       if (!this.#isClosed) sendFrame(link, write)
     })
   }

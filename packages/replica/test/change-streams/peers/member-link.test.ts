@@ -22,11 +22,12 @@ function ask({ member }: MemberMachine, bytes: Uint8Array, claimable?: number) {
   return seen
 }
 
-function frame(serverId: number, type: number, record: Uint8Array): Uint8Array {
+function frame(serverId: number, type: number, record: Uint8Array, canEnforce = true): Uint8Array {
   const out = new JuteWriter()
   out.writeLong(serverId)
   out.writeByte(type)
   out.writeBytes(record)
+  if (canEnforce) out.writeBoolean(true)
   return encode(buffer, out.written())
 }
 
@@ -40,12 +41,10 @@ describe('a link for questions about changes', () => {
     assert.deepEqual(ask(leader, frame(2, chunksBefore.id, end), 3), refused)
   })
 
-  it('answers no earlier release while grants are enforced', (t) => {
-    const { world, leader, followers } = peerWorld()
-    for (const { member } of world.machines)
-      t.mock.method(member['terms'], 'enforcesGrants', () => true)
+  it('does not answer a member that cannot enforce grants', () => {
+    const { leader, followers } = peerWorld()
     const end = encode(chunksBefore.question, leader.member.changeJournal!.end)
-    assert.deepEqual(ask(leader, frame(2, chunksBefore.id, end)), {
+    assert.deepEqual(ask(leader, frame(2, chunksBefore.id, end, false)), {
       answerBytes: 0,
       isClosed: true,
     })
