@@ -50,7 +50,7 @@ export interface MemberServicePorts {
   readonly peerProof?:
     | {
         readonly isRequired: boolean
-        run(options: MemberServiceOptions, ports: MemberServicePorts): Promise<void>
+        run(ports: MemberServicePorts): Promise<void>
       }
     | undefined
   /** Undefined while the server starts. */
@@ -120,7 +120,7 @@ export class MemberService {
    * @throws JoinError JOIN_CLUSTER_MISMATCH, JOIN_ADDRESS_CHANGED or JOIN_SECOND_ENSEMBLE
    */
   untilRemoved(): Promise<boolean> {
-    this.#ports.peerProof?.run(this.#options, this.#ports).catch(this.#displaced.reject)
+    this.#ports.peerProof?.run(this.#ports).catch(this.#displaced.reject)
     this.#founders.run().catch(this.#displaced.reject)
     return Promise.race([this.#watchMembership(), this.#displaced.promise])
   }

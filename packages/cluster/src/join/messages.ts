@@ -101,7 +101,7 @@ export interface MemberReply {
   readonly membership: string
   /** Whether the member of the request's claim has been removed. False if this server cannot tell. */
   readonly isRemoved: boolean
-  /** Absent if the member cannot prove itself on the peer ports. */
+  /** The member can prove itself on the peer ports. Without this, release 0.9.0 would stop requiring the proof. */
   readonly canProve?: boolean | undefined
 }
 

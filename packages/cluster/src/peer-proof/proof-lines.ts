@@ -8,7 +8,7 @@
  *     dialler    {body, proofs}    the body is empty, and the proof covers all three; the link's own protocol follows at once
  *
  * The first line can be replayed, so it admits nobody. It selects a key, and denies unknown callers a proof to guess the secret from.
- * To Apache ZooKeeper and earlier releases, it announces an oversized packet or an unknown question, so they close the connection.
+ * To Apache ZooKeeper, it announces an oversized packet, so that server closes the connection.
  */
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'

@@ -38,7 +38,7 @@ export class ProofPolicy {
   state: StoredProof
   /** The servers that have proved a key that neither side is replacing. */
   readonly provenIds: Set<number> = new Set()
-  /** Whether a link has failed in the way that one with an earlier release would. */
+  /** Whether a link has failed in the way that one with Apache ZooKeeper would. */
   hasMetUnproven = false
 
   constructor(options: ProofPolicyOptions) {

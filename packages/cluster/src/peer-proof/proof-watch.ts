@@ -2,15 +2,12 @@
  * Decides when a member requires the proof on its links, and stores the decision (ADR 65).
  *
  * 1. The proof becomes required, and earlier keys are dropped, when every member has proved the newest key.
- * 2. A link without a proof never lifts the requirement. It only makes this member ask the others, by the authenticated join protocol,
- *    whether one of them runs an earlier release.
+ * 2. A link without a proof never lifts the requirement. It only makes this member check whether the operator has done so.
  */
 import type { DialListener } from '@quorate/consensus/engine/peer-link'
 import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
-import { otherAddresses } from '../join/addresses.ts'
-import type { Answer } from '../join/caller.ts'
-import type { MemberServiceOptions, MemberServicePorts } from '../join/member-service.ts'
+import type { MemberServicePorts } from '../join/member-service.ts'
 import { ProofGate, type ProofGatePorts } from './proof-gate.ts'
 import { type ProofPolicy, publicKey, type StoredProof } from './proof-policy.ts'
 
@@ -29,8 +26,8 @@ interface LinkPorts extends ProofGatePorts {
 
 const intervalMs = 250
 const callIntervalMsMax = 30_000
-const surveyIntervalMs = 1_000
-const surveyTimeoutMs = 2_000
+/** Any peer can cause a review, so the next one waits longer. */
+const reviewIntervalMs = 1_000
 
 const hangUp: DialListener = {
   opened(link) {
@@ -71,19 +68,19 @@ export class ProofWatch {
   }
 
   /** Runs until the caller is closed. */
-  async run(options: MemberServiceOptions, ports: MemberServicePorts): Promise<void> {
+  async run(ports: MemberServicePorts): Promise<void> {
     const policy = this.#policy
     const { caller } = ports
     while (!caller.isClosed) {
-      const isSurveyDue = policy.hasMetUnproven && this.isRequired
+      const isReviewDue = policy.hasMetUnproven && this.isRequired
       policy.hasMetUnproven = false
-      const reason = isSurveyDue ? await this.#reasonToLift(options, ports) : undefined
+      const reason = isReviewDue ? await this.#reasonToLift(ports) : undefined
       if (caller.isClosed) return
       if (reason === undefined) this.#tighten(ports)
       else this.#lift(reason)
       const { state } = policy
       if (state !== this.#saved && (await this.#store.save(state))) this.#stored(state)
-      await caller.pause(isSurveyDue ? surveyIntervalMs : intervalMs)
+      await caller.pause(isReviewDue ? reviewIntervalMs : intervalMs)
     }
   }
 
@@ -122,30 +119,13 @@ export class ProofWatch {
     )
   }
 
-  async #reasonToLift(
-    options: MemberServiceOptions,
-    ports: MemberServicePorts,
-  ): Promise<string | undefined> {
+  async #reasonToLift(ports: MemberServicePorts): Promise<string | undefined> {
     const policy = this.#policy
     if (ports.isServing() && ports.agent()?.registry() !== undefined && this.#admitsApache(ports))
       return 'all members have server lines, and grants are not enforced'
     if (this.#saved === policy.state && (await this.#store.isRemoved()))
       return 'peer-proof.json was removed'
-    const membership = ports.membership()
-    const isEarlier = ({ outcome }: Answer): boolean =>
-      outcome.type === 'member' &&
-      outcome.canProve !== true &&
-      policy.isOwnEnsemble(outcome.clusterId) &&
-      membership.memberById.has(outcome.serverId)
-    const answers = await ports.caller.survey(
-      otherAddresses(membership, options.serverId, options),
-      { type: 'probe' },
-      { isDecisive: isEarlier, timeoutMs: surveyTimeoutMs },
-    )
-    const outcome = answers.find(isEarlier)?.outcome
-    return outcome?.type === 'member'
-      ? `server ${outcome.serverId} runs an earlier release`
-      : undefined
+    return undefined
   }
 
   #lift(reason: string): void {

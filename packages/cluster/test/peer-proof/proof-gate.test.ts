@@ -168,7 +168,7 @@ test('malformed and endless lines close the link', () => {
   )
 })
 
-test('an earlier release has links only while the proof is optional', () => {
+test('Apache ZooKeeper has links only while the proof is optional', () => {
   const lenient = server(1, optional)
   const strict = server(1)
   for (const each of [lenient, strict]) each.dial().listener.closed('reset')
