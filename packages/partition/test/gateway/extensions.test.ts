@@ -1,7 +1,6 @@
 /** The rules of outcome queries and recursive deletes that need a removed group, an earlier release or a second owner of a session. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setWatchesRequest } from '@quorate/protocol/client/client-records'
 import { Capability, connectResponse } from '@quorate/protocol/client/connect-records'
 import { deleteSubtreeRequest } from '@quorate/protocol/client/large-tree-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
@@ -14,7 +13,7 @@ import {
 import { decode, encode } from '@quorate/protocol/jute/codec'
 import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import type { Outcome } from '../../src/model/commands.ts'
-import { type FakeClient, nothing } from './fake-client.ts'
+import { type FakeClient } from './fake-client.ts'
 import { unknownQuery } from './fake-groups.ts'
 import { GatewayBed, sessionId, timeoutMs } from './gateway-bed.ts'
 
@@ -130,22 +129,6 @@ test("a new owner's first query waits for a checkpoint after the previous owner'
   bed.placement.checkpoints.push({ zxid: 11, mapZxid: 10, positions: { 0: 10, 1: 701 } })
   bed.pass(100)
   assert.equal(client.takeReply(outcomesResponse).zxid, 11)
-})
-
-test('a client of release 0.4.0 restores its watches at a zxid that its old connection never reaches', () => {
-  const restored = { relativeZxid: 5, dataWatches: [], existWatches: [], childWatches: [] }
-  const zxids = [0, Capability.partitioned].map((bit) => {
-    const [bed, client] = reconnected(capabilities | Capability.moves | bit)
-    client.send(OpCode.setWatches, encode(setWatchesRequest, restored))
-    const { zxid } = client.takeReply(nothing)
-    bed.placement.record = { generation: 2, groups: [] }
-    client.send(OpCode.ping)
-    return [zxid, client.take()]
-  })
-  assert.deepEqual(zxids, [
-    [9, []],
-    [5, ['Ok']],
-  ])
 })
 
 test('a recursive delete is declined if the group is of an earlier release', () => {

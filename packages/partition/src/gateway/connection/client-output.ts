@@ -3,8 +3,6 @@
  *
  * 1. The zxid in reply headers only rises. The client passes it back in `setWatches` after a reconnect, so it names a checkpoint up to
  *    which the client has been sent all events of all groups. It stays the same while grants hold events back.
- *    The exception is the reply that restores the watches of a client that `assumesOneOrder`. It carries the zxid of the reconnect,
- *    which the old connection never reaches. So that client reports a gap after a move.
  * 2. While the client does not read, its socket is not read and its groups stop answering.
  * 3. Nothing is added to the output after the decision to close the connection.
  * 4. Consecutive frames of a lane's run are copied together, before any other output and before the run ends.
@@ -109,11 +107,8 @@ export class ClientOutput {
 
   /** A client sends all its setWatches packets before any other request, apart from authentication. */
   requestTaken(request: Request): void {
-    if (request.kind === 'composite' && request.restoresWatches) {
-      const { assumesOneOrder, resumedAt } = this.#session
-      this.#isRestoring = true
-      if (assumesOneOrder) this.#headerZxid = Math.max(this.#headerZxid, resumedAt)
-    } else if (this.#isRestoring && !request.isAboutSession)
+    if (request.kind === 'composite' && request.restoresWatches) this.#isRestoring = true
+    else if (this.#isRestoring && !request.isAboutSession)
       this.#isRestoring = request.restoresWatches
   }
 

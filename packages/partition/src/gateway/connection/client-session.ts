@@ -67,6 +67,7 @@ export class ClientSession {
   #id = 0n as SessionId
   #timeoutMs = 0
   #generation = 0
+  /** The root zxid at which this connection took the session over. 0 if it created the session. */
   #resumedAt: Zxid = 0
   /** Those of the groups, and those of the gateway. */
   #capabilities: number | undefined
@@ -144,23 +145,6 @@ export class ClientSession {
   /** Whether the client's closeSession request has been sent to the root group. */
   get isCloseRequested(): boolean {
     return this.#isCloseRequested
-  }
-
-  /** The root zxid at which this connection took the session over. 0 if it created the session. */
-  get resumedAt(): Zxid {
-    return this.#resumedAt
-  }
-
-  /**
-   * Whether the client is that of release 0.4.0, which assumes that a server with outcome queries has one order of all events. When it
-   * moves, it would switch from the old connection's events to the new one's at a zxid, and lose some without noticing.
-   */
-  get assumesOneOrder(): boolean {
-    return (
-      this.can(Capability.moves) &&
-      this.can(Capability.outcomes) &&
-      !this.can(Capability.partitioned)
-    )
   }
 
   /** The data groups in which the session may have written, as of this connection. */

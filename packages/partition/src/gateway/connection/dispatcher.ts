@@ -216,8 +216,6 @@ export class Dispatcher {
   #answer(request: Request): void {
     this.#take(request)
     if (request.type === OpCode.ping) {
-      // Otherwise the reply could name a checkpoint that follows the session's reconnect; see `ClientOutput`.
-      if (this.#session.assumesOneOrder) this.#session.closeIfEnded()
       this.#session.touch()
       this.#replyLocally(request, emptyReply())
     } else if (request.type === OpCode.partition) {
