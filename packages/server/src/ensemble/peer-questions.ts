@@ -42,7 +42,7 @@ type Answer = object | undefined
 
 /**
  * Undefined if the question is unknown or malformed. A question may name the type that it `prefers`, so that a release which does not know
- * that type answers the other one.
+ * that type answers the other one. Release 0.9.0 asks for `profile` and `refusals` in this way, and is asked so for `secret`.
  */
 export function answerFrom(questions: Questions, question: unknown): Answer | Promise<Answer> {
   const fields = (question ?? {}) as Fields
@@ -69,7 +69,7 @@ type Admit = () => PeerLinkListener
 const greeting = '?quorate/1 '
 const changesLine = `${greeting}{"link":"changes"}\n`
 const newline = 0x0a
-/** Enough for a change of the longest grant. Questions that 0.6.0 knows must stay within its 1,024. */
+/** Enough for a change of the longest grant. */
 const questionBytesMax = 32_768
 const answerBytesMax = 1_048_576
 /** A connection that is silent for so long goes to the engine, which has its own limits. An incomplete question is dropped. */

@@ -45,7 +45,6 @@ export type MemberQuestion =
   | { readonly type: 'refusals' }
   | { readonly type: 'access-survey'; readonly patch: RulesPatch; readonly after: string }
   | { readonly type: 'access-review'; readonly subjectHash: string | undefined }
-  // An earlier release ignores `moreIds`.
   | { readonly type: 'end-session'; readonly id: string; readonly moreIds?: readonly string[] }
 
 export interface ConnectedSession {
@@ -84,10 +83,8 @@ interface MemberAnswers {
   readonly lagging: Record<string, never>
   readonly 'access-review': {
     readonly reviewedZxid: number
-    /** Missing up to 0.7.0, which ignores the starts of grants. */
-    readonly knowsStarts?: boolean | undefined
-    /** An admin server of 0.6.0 requires it. */
-    readonly areSessionPasswordsSecret: boolean
+    /** An admin server of 0.9.0 warns about a member that does not say this. */
+    readonly knowsStarts: true
     /** Those that a revocation of the subject has disconnected. */
     readonly sessionIds: readonly string[]
   }
@@ -198,13 +195,7 @@ export class MemberReports {
       question.type === 'can-enforce'
     )
       return await questions!.ask(serverId, question, endAnswerMsMax)
-    // An earlier release answers these as `srvr`. An unknown type would pause the questions that it does know.
-    const { type } = question
-    const compatible = { type: 'srvr', prefers: type } as const
-    return await this.#poll(
-      serverId,
-      type === 'refusals' || type === 'profile' ? compatible : question,
-    )
+    return await this.#poll(serverId, question)
   }
 
   /** Has another member reload its configuration. The caller must check the answer. Never rejects. */
@@ -212,7 +203,7 @@ export class MemberReports {
     return this.#parts.questions!.ask(serverId, { type: 'reload' }, reloadAnswerMsMax)
   }
 
-  /** Notifies a member that it lags behind this one. An earlier release closes the connection. */
+  /** Notifies a member that it lags behind this one. */
   reportLag(serverId: number): void {
     void this.#parts.questions?.ask(serverId, { type: 'lagging' }, answerMsMax)
   }
@@ -220,12 +211,6 @@ export class MemberReports {
   /** Resolves with undefined if the question is unknown or malformed. */
   async reply(question: unknown): Promise<object | undefined> {
     return await answerFrom(this.questions, question)
-  }
-
-  /** @deprecated Use {@link reply}. This one does not know the question that takes several event-loop iterations. */
-  answer(question: unknown): MemberAnswers[keyof MemberAnswers] | undefined {
-    const immediate = { ...this.questions, 'access-survey': () => undefined }
-    return answerFrom(immediate, question) as MemberAnswers[keyof MemberAnswers] | undefined
   }
 
   async #poll(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {
@@ -322,18 +307,10 @@ export class MemberReports {
   }
 
   #accessReview(subjectHash: unknown): MemberAnswers['access-review'] {
-    const { driver, inspection } = this.#parts
-    const areSessionPasswordsSecret =
-      inspection.openRisks?.includes('SESSION_PASSWORDS_GUESSABLE') === false
-    const { access } = driver.replica.inspection
+    const { access } = this.#parts.driver.replica.inspection
     const sessionIds =
       subjectHash === undefined ? [] : sessionsOfSubject(access.revokedSessions, subjectHash)
-    return {
-      reviewedZxid: access.reviewedZxid,
-      knowsStarts: true,
-      areSessionPasswordsSecret,
-      sessionIds,
-    }
+    return { reviewedZxid: access.reviewedZxid, knowsStarts: true, sessionIds }
   }
 
   #forgotten({ history, purgeIntervalMs, snapRetainCount }: ServerConfig): ForgetReport {

@@ -56,17 +56,3 @@ it('asks again promptly after an outage in which a member that had answered clos
   state.answers = true
   assert.deepEqual(await reports.ask(2, roles), {})
 })
-
-it('keeps polling an earlier release after questions about access', async () => {
-  const known = new Set(['srvr', 'roles'])
-  const ask = async (_: number, { type }: { type: string }) =>
-    known.has(type) ? {} : 'unsupported'
-  const diagnosis = { serverId: 1, membership: { memberById: new Set([1, 2]) }, events: {} }
-  const reports = new MemberReports({
-    diagnosis,
-    questions: { ask },
-  } as unknown as MemberReportsParts)
-  await reports.ask(2, { type: 'refusals' })
-  await reports.ask(2, { type: 'access-review', subjectHash: undefined })
-  assert.deepEqual(await reports.ask(2, roles), {})
-})
