@@ -62,7 +62,7 @@ interface Pause {
 
 /** For a member that is known to answer. */
 const noPause: Pause = { durationMs: 0, untilMs: 0 }
-/** An earlier release may log an error for each question, but a broken connection looks the same. So the pause doubles up to this. */
+/** Apache ZooKeeper may log an error for each question, but a broken connection looks the same. So the pause doubles up to this. */
 const pauseMsMax = 3_600_000
 const backupMsMax = 6 * 3_600_000
 const listMsMax = 15_000
@@ -118,9 +118,7 @@ export class BackupPeers {
   async requestList(serverId: number): Promise<readonly ListedBackup[]> {
     const answer = await this.#parts.members!.ask(serverId, { type: 'backup-list' }, listMsMax)
     if (typeof answer === 'string')
-      throw new Error(
-        `Server ${serverId}, which takes the backups, did not answer, or runs an earlier release`,
-      )
+      throw new Error(`Server ${serverId}, which takes the backups, did not answer`)
     if ('problem' in answer) throw new Error(`Server ${serverId}: ${String(answer.problem)}`)
     return (answer as { readonly backups: readonly ListedBackup[] }).backups
   }

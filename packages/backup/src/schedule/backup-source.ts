@@ -149,8 +149,7 @@ export class BackupSource {
       for (const group of this.dataGroups) starts[group] = await this.committedZxid(group)
       const image = await partitions.openImage()
       const { record, isDuringMove } = image.cut
-      if (record === undefined || isDuringMove) image.close()
-      if (record === undefined) throw new Error('A group has a replica of release 0.4 or earlier')
+      if (isDuringMove) image.close()
       if (isDuringMove) continue
       for (const { id, zxid } of record.groups) starts[id] = zxid
       return { image, starts }

@@ -87,12 +87,11 @@ class Cut {
     const { value } = await ask(this.#parts, group, 'openImage', { id: this.#id })
     if (value.position < this.#pausedAtByGroup.get(group)!)
       throw groupFailure(group, 'its replica is behind the leader')
-    if (value.point !== undefined) this.#pointByGroup.set(group, value.point)
+    this.#pointByGroup.set(group, value.point)
     return value.position
   }
 
-  #record(patterns: UnitPatterns, groupByUnit: Map<string, GroupId>): CutRecord | undefined {
-    if (this.#pointByGroup.size < this.#readers.length) return undefined
+  #record(patterns: UnitPatterns, groupByUnit: Map<string, GroupId>): CutRecord {
     const groups = new Map(
       Array.from(this.#pointByGroup, ([id, point]) => [
         id,

@@ -28,8 +28,7 @@ export interface CutImages {
   readonly groupByUnit: ReadonlyMap<string, GroupId>
   /** No Stat has a later zxid. */
   readonly zxid: Zxid
-  /** Undefined if a replica of an earlier release has provided an image. */
-  readonly record: CutRecord | undefined
+  readonly record: CutRecord
   /** Whether a unit was being copied to another group. A replay then needs that group's log from before the cut. */
   readonly isDuringMove: boolean
 }
@@ -43,7 +42,7 @@ export class MergedImage implements SnapshotImage {
   readonly zxid: Zxid
   readonly outcomes: undefined = undefined
   /** The content of the snapshot's cut section. */
-  readonly cutSection: Uint8Array | undefined
+  readonly cutSection: Uint8Array
   readonly #parts: BackupParts
   readonly #cut: CutImages
   readonly #buffer: JuteWriter
@@ -56,7 +55,7 @@ export class MergedImage implements SnapshotImage {
 
   constructor(parts: BackupParts, cut: CutImages) {
     this.zxid = cut.zxid
-    this.cutSection = cut.record && encodeCutRecord(cut.record)
+    this.cutSection = encodeCutRecord(cut.record)
     this.#parts = parts
     this.#cut = cut
     this.#buffer = new JuteWriter(4_096)

@@ -5,7 +5,7 @@
  *     session  = long id · int timeoutMs · int generation · int capabilities (−1: none) · identities
  *     handover = string unit · int to · long releasedAt · vector (string path · byte kind)
  *
- * After a lost lane, `releasedAt` is negated. A replica of an earlier release then finds no such move, and answers `lost`.
+ * After a lost lane, `releasedAt` is negated.
  *
  * `id` numbers a lane, a call or a barrier. In `hello` it is the version, so that every release can read it.
  */
@@ -26,7 +26,7 @@ import type {
 import { malformed } from './call-codec.ts'
 
 export const channelVersion = 1
-/** The `id` of a `ping` from a gateway that understands `lost`. Only its channels are held. Earlier releases send 0 and ignore the field. */
+/** The `id` of a gateway's `ping`. Release 0.9.0 holds a channel through an election only after it has received this value. */
 export const holdablePingId = 1
 
 export type Adoption = 'adopted' | 'retry' | 'lost'
@@ -44,7 +44,7 @@ interface Bodies {
   identify: { readonly session: LaneSession }
   reset: {}
   adopt: { readonly call: number; readonly handover: Handover }
-  /** Answered with `adopted`. It is sent only within one server, so no earlier release receives it. */
+  /** Answered with `adopted`. It is sent only within one server. */
   mirror: { readonly call: number } & WatchChange
   /** Answers `receiptAsked`. */
   receipt: {}

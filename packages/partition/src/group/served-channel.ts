@@ -13,7 +13,7 @@ import { JuteError } from '@quorate/protocol/jute/jute-error'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { encodeOutcome, malformed, refused } from '../channel/call-codec.ts'
 import { MessageReader, MessageWriter } from '../channel/message-stream.ts'
-import { channelVersion, holdablePingId, type Message } from '../channel/messages.ts'
+import { channelVersion, type Message } from '../channel/messages.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import { type CallHost, ChannelCalls } from './channel-calls.ts'
 import type { LaneOutlet, ServedLane } from './served-lane.ts'
@@ -70,7 +70,6 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
   #silentMs = 0
   #silenceMsMax = helloMsMax
   #isReceiving = false
-  #isHoldable = false
   /** The input since the end of the last term. Undefined unless the channel is held. */
   #backlog: Backlog | undefined
 
@@ -93,7 +92,7 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
 
   /** The term is about to end, or has ended. The lanes' output has been flushed. */
   hold(): void {
-    if (!this.#isHoldable || this.#lanesById.size === 0) return this.close()
+    if (this.#lanesById.size === 0) return this.close()
     this.#calls.abandon()
     this.flush()
     this.#backlog ??= { messages: [], bytes: 0, heldMs: 0 }
@@ -231,10 +230,9 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
     if (state === 'new' && message.type === 'hello') this.#greet(message)
     else if (state === 'new' || state === 'greeted')
       throw malformed(`a ${message.type} message came before the channel was ready`)
-    else if (message.type === 'ping') {
-      this.#isHoldable = state === 'ready' && message.id === holdablePingId
+    else if (message.type === 'ping')
       this.send({ type: 'position', id: 0, position: this.#sentPosition })
-    } else if (this.#backlog !== undefined) this.#handleHeld(message)
+    else if (this.#backlog !== undefined) this.#handleHeld(message)
     else if (message.type === 'call')
       this.#calls.take(message.id, message.bytes.subarray(message.start, message.end))
     else if (state === 'ready') this.#serve(message)

@@ -113,8 +113,7 @@ export class ReplicaReadiness {
     const { environment, rootLeaderId, ownGroups } = this.#parts
     const { serverId } = environment
     const outcome = await this.#survey.call(rootGroup, 'health', {}, rootLeaderId() ?? serverId)
-    // A leader of release 0.2.0 does not know the query.
-    if (!outcome.ok) return outcome.refusal === 'invalid' ? 'passed' : 'failed'
+    if (!outcome.ok) return 'failed'
     const health: EnsembleHealth = outcome.value
     if (health.excluded.includes(serverId)) return 'passed'
     const [root, ...groups] = health.groups

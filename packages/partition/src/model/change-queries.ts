@@ -63,15 +63,15 @@ export interface ReaderArgs {
   readonly identities: readonly Identity[]
   /** The latest ACLs of departed nodes, by {@link nodeKey}. The page assumes that all others are unchanged. */
   readonly acls: Readonly<Record<string, readonly Acl[]>>
-  /** The latest nodes at their paths. A server of release 0.7.0 or earlier knows neither this nor the bounds. */
-  readonly latestByPath?: Readonly<Record<string, LatestNode>>
+  /** The latest nodes at their paths. */
+  readonly latestByPath: Readonly<Record<string, LatestNode>>
   readonly bounds?: PastBounds
 }
 
 /** A unit that the root group has reached in a listing, but does not serve. */
 export interface ListedUnit {
   readonly unit: string
-  /** In a data group, the parent is a placeholder without its ACL. Only a root group of an earlier release sends false. */
+  /** In a data group, the parent is a placeholder without its ACL. */
   readonly mayListParent: boolean
 }
 
@@ -92,7 +92,6 @@ export function endOfUnit(unit: string): string {
 export interface ChangeQueries {
   /** The present position. Refused as `stale` if the path is in a unit that the group does not serve. */
   changePosition: {
-    /** An earlier release ignores `withDeletes`, whereas it would log an unknown query as a command. */
     args: { path: string; withDeletes?: boolean }
     result: { position: GroupPosition; deletes?: readonly DeleteRun[] }
   }

@@ -109,12 +109,12 @@ export interface CopyQueries {
   /** Refused as `busy` unless this replica's copy is frozen or sealed in this attempt, from start to end of the computation. */
   unitDigest: {
     args: Attempt
-    /** The unit has neither changed nor arrived here after `changedAt`. Earlier releases omit it. */
+    /** The unit has neither changed nor arrived here after `changedAt`. */
     result: {
       digest: string
       nodeCount: number
       owners: readonly SessionKey[]
-      changedAt?: StatZxid
+      changedAt: StatZxid
     }
   }
   /** The copies that have not been activated here. See `incomingCopies`. */
@@ -136,8 +136,8 @@ export interface GroupCommands {
 
 /** A replica has at most one image open. See `ImageQueries`. */
 export interface BackupQueries {
-  /** Refused as `busy` while another image of this replica is open. Replicas of release 0.4 and earlier give no `point`. */
-  openImage: { args: { id: string }; result: { position: StatZxid; point?: LogPoint } }
+  /** Refused as `busy` while another image of this replica is open. */
+  openImage: { args: { id: string }; result: { position: StatZxid; point: LogPoint } }
   /** The next bytes, as the payload. The last page closes it. */
   readImage: { args: { id: string; offset: number }; result: { hasMore: boolean } }
   /** Renews the lease of an image that is not being read yet. */
@@ -159,8 +159,8 @@ export interface GroupStatus {
   readonly leaderId: number | undefined
   readonly epoch: number
   readonly position: StatZxid
-  /** The position as a zxid of the group's log. Releases up to 0.4.0 omit it. */
-  readonly zxid?: Zxid
+  /** The position as a zxid of the group's log. */
+  readonly zxid: Zxid
   readonly voters: readonly number[]
   readonly observers: readonly number[]
   /** Known to the leader only. */
@@ -185,7 +185,7 @@ export interface GroupQueries {
   giveWay: { args: {}; result: {} }
   /** Refused unless this replica leads. */
   transferLeadership: { args: { to: number; isStopping?: boolean }; result: {} }
-  /** The next committed transactions of this replica's log, as the payload. Releases up to 0.4.0 refuse it as `invalid`. */
+  /** The next committed transactions of this replica's log, as the payload. */
   readLog: { args: { after: LogCursor }; result: LogPageHead }
   /** The nodes below `path` in the units that this group serves, without the units' top nodes. */
   countBelow: { args: { path: string }; result: { count: number } }
@@ -193,7 +193,7 @@ export interface GroupQueries {
   ephemeralsOf: { args: { session: SessionKey }; result: { paths: readonly string[] } }
 }
 
-/** The parts of Quorate's protocol extensions that a group answers. Releases up to 0.4.0 refuse them as `invalid`. */
+/** The parts of Quorate's protocol extensions that a group answers. */
 export interface ExtensionQueries {
   /** The payload is an `outcomesResponse`. `after` and `zxid` are zxids of this group's log. Only the root group has open sessions. */
   outcomes: {
@@ -223,16 +223,7 @@ export interface ExtensionQueries {
 export interface Commands extends RootCommands, GroupCommands, CopyCommands {}
 export type CommandName = keyof Commands
 export interface Calls
-  extends
-    Commands,
-    GroupQueries,
-    CopyQueries,
-    BackupQueries,
-    ExtensionQueries,
-    Omit<ChangeQueries, 'readSubtreeHistory'> {
-  /** The pattern lets a table of calls for 0.5.0 leave this one out. With an optional member, `Calls[Name]['args']` would not compile. */
-  [name: `readSubtreeHistory${string}`]: ChangeQueries['readSubtreeHistory']
-}
+  extends Commands, GroupQueries, CopyQueries, BackupQueries, ExtensionQueries, ChangeQueries {}
 export type CallName = keyof Calls
 
 /**
@@ -244,12 +235,12 @@ export type CallName = keyof Calls
  */
 export type Refusal = 'unavailable' | 'busy' | 'stale' | 'moved' | 'closed' | 'invalid'
 
-/** `Outcome<never>` is a refusal of any call. Without `Pick`, it would match the pattern in {@link Calls}. */
+/** `Outcome<never>` is a refusal of any call. */
 export type Outcome<Name extends CallName> =
   /** `payload` carries bulk bytes, such as a page of nodes. */
   | {
       readonly ok: true
-      readonly value: Pick<Calls, Name>[Name]['result']
+      readonly value: Calls[Name]['result']
       readonly payload?: Uint8Array
     }
   | { readonly ok: false; readonly refusal: Refusal; readonly message: string }

@@ -85,7 +85,7 @@ export interface Checkpoint {
   /** One committed position per group. A group that could not be reached keeps its previous position. */
   readonly positions: Readonly<Record<GroupId, StatZxid>>
   /**
-   * The data groups' positions as zxids of their logs. Releases up to 0.4.0 neither report nor store them. Absent too if a group that
+   * The data groups' positions as zxids of their logs. Checkpoints that releases up to 0.4.0 have stored lack them. Absent too if a group that
    * may have writes has no position.
    */
   readonly zxids?: Readonly<Record<GroupId, Zxid>> | undefined

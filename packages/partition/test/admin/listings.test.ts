@@ -10,6 +10,7 @@ function listedOf(names: readonly string[]): Listed {
   const counts = {
     epoch: 1,
     position: 0,
+    zxid: 0,
     nodeCount: 9,
     ephemeralCount: 0,
     watchCount: 0,

@@ -14,6 +14,7 @@ function observe(
   const counts = {
     epoch: 1,
     position: 0,
+    zxid: 0,
     nodeCount: 0,
     ephemeralCount: 0,
     watchCount: 0,

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import { MessageWriter } from '../../src/channel/message-stream.ts'
 import { GroupWorld } from '../group/group-world.ts'
 import { TestLane } from '../group/test-lane.ts'
 
@@ -95,18 +94,6 @@ test('a replica that stops closes its lanes as unavailable', () => {
   world.run()
   assert.deepEqual([lane.closure, isReached()], ['unavailable', false])
   assert.deepEqual([lane.loss?.reason, lane.loss?.wasIdle], ['replica', true])
-})
-
-test('a replica sends no `lost` message to a gateway of an earlier release', () => {
-  const { world, endpoint, remote, isReached } = remoteWorld([3])
-  const lane = new TestLane(world, 1, { id })
-  isReached()
-  const oldPing = new MessageWriter()
-  oldPing.write({ type: 'ping', id: 0 })
-  oldPing.flush({ ...remote.link!, write: (...span) => (remote.listener!.received(...span), true) })
-  endpoint.stop()
-  world.run()
-  assert.deepEqual([lane.closure, lane.loss?.reason], ['unavailable', undefined])
 })
 
 test('malformed input closes the channel at either end, and is logged', () => {

@@ -1,4 +1,4 @@
-/** The rules of outcome queries and recursive deletes that need a removed group, an earlier release or a second owner of a session. */
+/** The rules of outcome queries and recursive deletes that need a removed group, a refused query or a second owner of a session. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Capability, connectResponse } from '@quorate/protocol/client/connect-records'
@@ -75,7 +75,7 @@ test("each of the session's groups is asked with a zxid of its own log", () => {
   assert.deepEqual(asked, [...expected, undefined])
 })
 
-test('a write was never applied only if no group is in doubt, of an earlier release or removed', () => {
+test('a write was never applied only if no group is in doubt, refuses the query or is removed', () => {
   const scene = reconnected()
   const { placement } = scene[0]
   assert.deepEqual(ask(scene, [never, never]), ['neverApplied'])
@@ -131,7 +131,7 @@ test("a new owner's first query waits for a checkpoint after the previous owner'
   assert.equal(client.takeReply(outcomesResponse).zxid, 11)
 })
 
-test('a recursive delete is declined if the group is of an earlier release', () => {
+test('a recursive delete is declined if the group refuses to plan it', () => {
   const [bed, client] = reconnected()
   bed.groups.outcomes.planDelete = [unknownQuery]
   const step = { path: '/t/a/x', version: -1, limit: 1 }

@@ -23,7 +23,7 @@ import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 
-/** Takes the place of a ChangeStatus if the group's replica has no journal, for example because it runs an earlier release. */
+/** Takes the place of a ChangeStatus if the group's replica has no journal. */
 export const unsupported = -1
 
 /** A number is a ChangeStatus other than `ok`, or {@link unsupported}. */
@@ -66,7 +66,7 @@ export class GroupJournals {
   *read<Name extends 'readChanges' | 'readHistory' | 'readSubtreeHistory'>(
     group: GroupId,
     name: Name,
-    args: Omit<ChangeQueries[Name]['args'], 'identities' | 'acls'>,
+    args: Omit<ChangeQueries[Name]['args'], 'identities' | 'acls' | 'latestByPath'>,
   ): Task<Answer<Result<Name>>> {
     const { tasks, identities, shared } = this.#session
     const acls: Record<string, readonly Acl[]> = {}
@@ -155,7 +155,7 @@ export class GroupJournals {
         isHere = type === 'arrival'
       }
       Object.assign(acls, trace.acls)
-      for (const [path, node] of Object.entries(trace.latestByPath ?? {}))
+      for (const [path, node] of Object.entries(trace.latestByPath))
         if (node.zxid >= (latestByPath[path]?.zxid ?? 0)) latestByPath[path] = node
       coveredByGroup.set(group, arrivals.at(-1)?.releasedAt ?? after)
       for (const marker of trace.markers)

@@ -56,7 +56,7 @@ export function* tryQuery<Name extends CallName>(
   return yield* tasks.wait<Outcome<Name>>((done) => shared.groups.call(group, name, args, done))
 }
 
-/** Repeats a query until the group that serves its path answers it. The only refusal is `invalid`, as from an earlier release. */
+/** Repeats a query until the group that serves its path answers it. The only refusal is `invalid`, for malformed arguments. */
 export function* queryOwner<Name extends 'permits' | 'planDelete'>(
   session: ClientSession,
   name: Name,

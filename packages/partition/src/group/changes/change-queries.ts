@@ -37,7 +37,12 @@ type Answer<Name extends keyof ChangeQueries> = (outcome: Outcome<Name>) => void
 const notServed = refused('stale', 'This replica does not serve the path.')
 /** The start of a `ChangePage`. */
 const changePageHead = record({ status: byte, flags: byte, zxid, cursor: buffer })
-const readerArgs = { path: 'string', identities: 'object', acls: 'object' } as const
+const readerArgs = {
+  path: 'string',
+  identities: 'object',
+  acls: 'object',
+  latestByPath: 'object',
+} as const
 
 export function changeQueries(
   parts: ChangeQueryParts,

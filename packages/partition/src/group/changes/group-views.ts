@@ -85,7 +85,7 @@ class ReaderView<Args extends ReaderArgs> {
     departed.after = Math.min(departed.after, zxid)
     departed.nodes.set(nodeKey(node), node)
     this.#departedByUnit.set(unit, departed)
-    return { acl: this.args.acls[nodeKey(node)], latest: this.args.latestByPath?.[node.path] }
+    return { acl: this.args.acls[nodeKey(node)], latest: this.args.latestByPath[node.path] }
   }
 
   /** Read once per attempt to build the page, which may have to wait. */

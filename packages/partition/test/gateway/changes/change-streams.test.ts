@@ -1,4 +1,4 @@
-/** The refusals of streams and histories, which need an earlier release, another layout or a low limit. */
+/** The refusals of streams and histories, which need a group without a journal, another layout or a low limit. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -43,7 +43,7 @@ function pushedStatus(client: FakeClient): number {
   return client.takeReply(pushedChangePage).body.page.status
 }
 
-test('a group of an earlier release makes streams and histories unimplemented', () => {
+test('a group without a journal makes streams and histories unimplemented', () => {
   const [bed, client] = connected()
   ask(client, cursorOf(9, 1))
   assert.equal(client.frames.length, 1)
@@ -64,7 +64,9 @@ test('changes are withheld if a recovery may have taken their unit elsewhere', (
   const markers = [{ type: 'recovery', position: groupBeginning, timeMs: 0 }] as const
   const { outcomes } = bed.groups
   outcomes.readHistory = [{ ok: true, value: { departed }, payload: encode(historyPage, page) }]
-  outcomes.traceUnit = [{ ok: true, value: { markers, acls: {}, mayGrow: false } }]
+  outcomes.traceUnit = [
+    { ok: true, value: { markers, acls: {}, latestByPath: {}, mayGrow: false } },
+  ]
   client.send(OpCode.getHistory, encode(historyRequest, { path: '/t/a', before: null, limit: 1 }))
   assert.equal(client.takeReply(historyPage).body.status, ChangeStatus.foreign)
 })
