@@ -111,7 +111,7 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
     ['long/migration', 300, 'heavy', interop('install/servers/migration', 'packaging')],
     ['long/package-upgrade', 250, 'heavy', interop('install/servers/upgrade', 'packaging')],
     ['long/arm64', 280, 'heavy', interop('install/servers/arm64', 'packaging')],
-    ['long/upgrade', 1_130, 'heavy', interop('upgrade/*')],
+    ['long/upgrade', 400, 'heavy', interop('upgrade/*')],
     ['long/runbooks', 440, 'heavy', interop('runbooks/*')],
     ['long/clickhouse', 255, 'heavy', longRun('clickhouse')],
     ['long/soak', 3_750, 'alone', longRun('soak')],

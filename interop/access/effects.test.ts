@@ -7,8 +7,6 @@ import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { OpCode, Xid } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { Mutex } from '@quorate/recipes'
-import { quorateAt } from '../../harness/earlier-release.ts'
-import { quorate as current, type QuorateProgram } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { until } from '../../harness/wait.ts'
 import { ModeServers } from '../mode-servers.ts'
@@ -28,11 +26,12 @@ const superuser = {
   QUORATE_DIGEST_PASSWORD_FILE: passwordFile('harness'),
 }
 
-async function start(servers: ModeServers, programs?: readonly QuorateProgram[]) {
-  const group = await servers.start(
-    ['tickTime=2000', 'maxClientCnxns=0', 'maxSessionTimeout=300000'],
-    programs,
-  )
+async function start(servers: ModeServers) {
+  const group = await servers.start([
+    'tickTime=2000',
+    'maxClientCnxns=0',
+    'maxSessionTimeout=300000',
+  ])
   const quorate = administrator(group.members[0]!.address, superuser)
   const json = async (words: string): Promise<Answer> => JSON.parse(await quorate(words, '--json'))
   await quorate('users add orders --password-file', passwordFile('first'))
@@ -137,27 +136,3 @@ for (const mode of ['zab', 'raft,partitions'])
       assert.deepEqual(await left(), ['renamed'])
     },
   )
-
-test(
-  'beside 0.6.0, a dry run changes nothing, and each release ends the sessions of the other',
-  { timeout: 180_000 },
-  async () => {
-    await using servers = new ModeServers('zab')
-    const { group, json } = await start(servers, [current, current, await quorateAt('78128781')])
-    const throughOld = administrator(group.members[2]!.address, superuser)
-    for (const words of ['users remove orders', 'users revoke orders', 'grants mode enforce'])
-      await assert.rejects(throughOld(words, '--dry-run'), /has no dry runs/)
-    const { impact, warnings } = await json('grants mode enforce --dry-run')
-    assert.match(impact.gaps.join(), /Server 3 runs .* an earlier release/)
-    assert.match(warnings.join(), /On server 3, the risks are not known/)
-    for (const quorate of [throughOld, administrator(group.members[0]!.address, superuser)]) {
-      for (const { port } of group.members)
-        assert.equal(
-          await sendLogin(await RawSession.open(port, { timeOut: 300_000 }), 'orders:first'),
-          0,
-        )
-      assert.match(await quorate('users revoke orders --end-sessions'), /Ended 3 sessions/)
-      await quorate('users restore orders')
-    }
-  },
-)

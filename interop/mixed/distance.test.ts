@@ -1,31 +1,26 @@
-/** Early commits between real servers that are 40 ms apart: in every mode, and beside Apache ZooKeeper and Quorate 0.6.0. */
+/** Early commits between real servers that are 40 ms apart: in every mode, and beside Apache ZooKeeper. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { Conditions } from '../../bench/servers/conditions.ts'
-import { quorateAt } from '../../harness/earlier-release.ts'
-import { Ensemble, type EnsembleOptions } from '../../harness/ensemble.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 import { until } from '../../harness/wait.ts'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { mirrorMode } from '../changes/mirror-mode.ts'
 import { separate } from '../mode-servers.ts'
 
-const released = await quorateAt('78128781')
-
 /** With Zab, the last voter leads first. */
-const cases: readonly (readonly [mode: string, voters: EnsembleOptions['voters']])[] = [
+const cases: readonly (readonly [mode: string, voters: readonly ('apache' | 'quorate')[]])[] = [
   ['zab', ['apache', 'quorate', 'quorate']],
   ['zab', ['quorate', 'quorate', 'apache']],
-  ['zab,tls', [released, 'quorate', 'quorate']],
-  ['zab', ['quorate', 'quorate', released]],
-  ['raft,rocksdb', [released, 'quorate', 'quorate']],
-  ['paxos', ['quorate', 'quorate', released]],
+  ['zab,tls', ['quorate', 'quorate', 'quorate']],
+  ['raft,rocksdb', ['quorate', 'quorate', 'quorate']],
+  ['paxos', ['quorate', 'quorate', 'quorate']],
   ['raft,partitions,tls', ['quorate', 'quorate', 'quorate']],
 ]
 
 for (const [name, voters] of cases) {
-  const kinds = voters.map((kind) => (typeof kind === 'string' ? kind : '0.6.0'))
-  const title = `${name} with ${kinds.join(', ')}: every member shows each acknowledged write after a sync`
+  const title = `${name} with ${voters.join(', ')}: every member shows each acknowledged write after a sync`
   test(title, { timeout: 240_000 }, async () => {
     const mode = mirrorMode(name)
     const configuration = mode.configuration.filter((it) => !/^(?:tick|snap|autopurge)/.test(it))

@@ -4,14 +4,13 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { adminLogin, adminSettings } from '../../harness/admin-api.ts'
-import { quorateAt } from '../../harness/earlier-release.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { createAt } from '../../harness/node-calls.ts'
 import { quorate } from '../../harness/quorate-server.ts'
 
-test('a reload fails for Apache ZooKeeper and an earlier release, and leaves them serving', async () => {
+test('a reload fails for the Apache ZooKeeper members, and leaves them serving', async () => {
   await using ensemble = await Ensemble.create({
-    voters: ['quorate', await quorateAt('fc11eed2'), 'apache'],
+    voters: ['quorate', 'apache', 'apache'],
   })
   const current = ensemble.member(1)
   for (const [key, value] of Object.entries(adminSettings)) current.configure(key, value)
@@ -29,6 +28,6 @@ test('a reload fails for Apache ZooKeeper and an earlier release, and leaves the
   ])
   assert.equal(status, 1)
   assert.match(output, /^Server 1 .*\n {2}applied +maxCnxns: 0 -> 50\n$/)
-  assert.match(errors, /Server 2 .*RELOAD_UNSUPPORTED.*\n.*Server 3 .*Apache ZooKeeper/)
+  assert.match(errors, /Server 2 .*\n.*Server 3 .*Apache ZooKeeper.*RELOAD_UNSUPPORTED/)
   for (const member of ensemble.members) await createAt(member, `/after-${member.id}`)
 })

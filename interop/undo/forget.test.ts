@@ -5,7 +5,6 @@ import { test } from 'node:test'
 import { creatorAcl, ZooKeeper } from '@quorate/client'
 import { hex } from '@quorate/client/node/json-fields'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
-import { quorateAt } from '../../harness/earlier-release.ts'
 import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { quorate } from '../../harness/quorate-server.ts'
 import { openHistory, type ServerProcess } from '../../harness/server-process.ts'
@@ -157,18 +156,16 @@ test(
   },
 )
 
-for (const name of ['0.7.0', 'apache'] as const)
-  test(`nothing is forgotten while a member runs ${name}`, { timeout }, async () => {
-    const older = name === 'apache' ? name : await quorateAt('6e8d362e')
-    await using ensemble = await Ensemble.start({
-      voters: [older, 'quorate', 'quorate'],
-      configuration: [openHistory],
-    })
-    await leak(ensemble.member(2))
-    for (const member of ensemble.members) {
-      const { status, errors } = await forget(member, secret)
-      assert.equal(status, 1, errors)
-      assert.match(errors, /earlier release.*Nothing was forgotten/s)
-    }
-    assert.deepEqual(await valuesAt(ensemble.member(2), secret), ['new', 'hunter2'])
+test('nothing is forgotten while a member runs Apache ZooKeeper', { timeout }, async () => {
+  await using ensemble = await Ensemble.start({
+    voters: ['apache', 'quorate', 'quorate'],
+    configuration: [openHistory],
   })
+  await leak(ensemble.member(2))
+  for (const member of ensemble.members) {
+    const { status, errors } = await forget(member, secret)
+    assert.equal(status, 1, errors)
+    assert.match(errors, /Apache ZooKeeper.*Nothing was forgotten/s)
+  }
+  assert.deepEqual(await valuesAt(ensemble.member(2), secret), ['new', 'hunter2'])
+})

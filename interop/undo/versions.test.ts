@@ -1,4 +1,4 @@
-/** Restored versions in an ensemble with Apache ZooKeeper and Quorate 0.7.0, and with partitions. */
+/** Restored versions in an ensemble with Apache ZooKeeper, and with partitions. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
@@ -6,7 +6,6 @@ import { hex } from '@quorate/client/node/json-fields'
 import { prepareUndo } from '@quorate/data-tools/undo/prepare-undo'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { apache } from '../../harness/apache-server.ts'
-import { quorateAt } from '../../harness/earlier-release.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { fourLetterWord } from '../../harness/four-letter-words.ts'
 import { quorate } from '../../harness/quorate-server.ts'
@@ -15,7 +14,6 @@ import { fixturePath } from '../../packages/cli/test/tool-run.ts'
 import { ModeServers } from '../mode-servers.ts'
 
 const timeout = 180_000
-const earlier = await quorateAt('6e8d362e')
 const configuration = ['extendedTypesEnabled=true', openHistory]
 const paths = ['/t', '/t/a', '/t/b', '/t/c']
 const versions = [5, 0, 1, 40]
@@ -51,17 +49,17 @@ async function succeed({ address }: ServerProcess, ...args: string[]): Promise<s
 }
 
 test(
-  'older followers apply and replay an undo with the same versions and digest',
+  'Apache ZooKeeper and Quorate followers apply and replay an undo with the same versions and digest',
   { timeout },
   async () => {
     await using ensemble = await Ensemble.start({
-      voters: [apache, earlier, quorate],
+      voters: [apache, quorate, quorate],
       configuration,
     })
     const zookeeper = ensemble.member(1)
-    const old = ensemble.member(2)
-    await plantAndDelete(old)
-    assert.equal(await succeed(old, 'undo', '/t', '--deleted', '--yes'), '')
+    const follower = ensemble.member(2)
+    await plantAndDelete(follower)
+    assert.equal(await succeed(follower, 'undo', '/t', '--deleted', '--yes'), '')
     assert.equal(await succeed(zookeeper, 'import', fixturePath('export-v3.json')), '')
     await using zk = new ZooKeeper(ensemble.member(3).address)
     assert.equal((await zk.exists('/app'))!.version, 2_500)
@@ -73,7 +71,7 @@ test(
       digests.add((await fourLetterWord(member.port, 'hash')).trim().split('\n').at(-1)!)
     }
     assert.match([...digests].join(), /^[\da-f]+: \d+$/)
-    for (const member of [zookeeper, old]) {
+    for (const member of [zookeeper, follower]) {
       await member.kill()
       await member.start()
       await member.awaitServing()
@@ -83,67 +81,65 @@ test(
   },
 )
 
-for (const [name, leader] of Object.entries({ ZooKeeper: apache, '0.7.0': earlier }))
-  test(
-    `under a ${name} leader, the commands warn and restore the values`,
-    { timeout },
-    async () => {
-      await using ensemble = await Ensemble.start({
-        voters: [quorate, quorate, leader],
-        configuration,
-      })
-      const member = ensemble.member(1)
-      const warning = /version.*because the leader is Apache ZooKeeper/
-      await plantAndDelete(member)
-      assert.match(await succeed(member, 'undo', '/t', '--deleted'), warning)
-      assert.match(await succeed(member, 'undo', '/t', '--deleted', '--yes'), warning)
-      await assertVersions(member, [1, 0, 0, 0])
-      assert.match(
-        await succeed(member, 'import', fixturePath('export-v3.json'), '--dry-run'),
-        warning,
-      )
-      assert.match(await succeed(member, 'import', fixturePath('export-v3.json')), warning)
-      await using zk = new ZooKeeper(member.address)
-      const { mzxid } = await zk.set(await zk.create('/one'), 'value')
-      await zk.delete('/one')
-      assert.match(
-        await succeed(
-          member,
-          'history',
-          '/one',
-          '--restore',
-          hex(mzxid),
-          '--acl',
-          'world:anyone:r',
-        ),
-        warning,
-      )
+test(
+  'under a ZooKeeper leader, the commands warn and restore the values',
+  { timeout },
+  async () => {
+    await using ensemble = await Ensemble.start({
+      voters: [quorate, quorate, apache],
+      configuration,
+    })
+    const member = ensemble.member(1)
+    const warning = /version.*because the leader is Apache ZooKeeper/
+    await plantAndDelete(member)
+    assert.match(await succeed(member, 'undo', '/t', '--deleted'), warning)
+    assert.match(await succeed(member, 'undo', '/t', '--deleted', '--yes'), warning)
+    await assertVersions(member, [1, 0, 0, 0])
+    assert.match(
+      await succeed(member, 'import', fixturePath('export-v3.json'), '--dry-run'),
+      warning,
+    )
+    assert.match(await succeed(member, 'import', fixturePath('export-v3.json')), warning)
+    await using zk = new ZooKeeper(member.address)
+    const { mzxid } = await zk.set(await zk.create('/one'), 'value')
+    await zk.delete('/one')
+    assert.match(
+      await succeed(member, 'history', '/one', '--restore', hex(mzxid), '--acl', 'world:anyone:r'),
+      warning,
+    )
 
-      await ensemble.member(3).stop()
-      await zk.sync()
-      await succeed(member, 'undo', '/t', '--deleted', '--yes')
-      await assertVersions(member, versions)
-    },
-  )
+    await ensemble.member(3).stop()
+    await zk.sync()
+    await succeed(member, 'undo', '/t', '--deleted', '--yes')
+    await assertVersions(member, versions)
+  },
+)
 
-test('an older leader that takes over after the plan causes conflicts', { timeout }, async () => {
-  await using ensemble = await Ensemble.start({
-    voters: [earlier, earlier, quorate],
-    configuration,
-  })
-  const member = ensemble.member(1)
-  await plantAndDelete(member)
-  await using zk = new ZooKeeper(member.address, { codec: 'bytes' })
-  const undo = await prepareUndo(zk, { root: '/t', deleted: true })
-  assert.deepEqual(undo.report().warnings, [])
-  await ensemble.member(3).stop()
-  await undo.apply()
-  assert.deepEqual(
-    undo.report().conflicts.map(({ path }) => path),
-    ['/t', '/t/b', '/t/c'],
-  )
-  await assertVersions(member, [1, 0, 0, 0])
-})
+test(
+  'a ZooKeeper leader that takes over after the plan causes conflicts',
+  { timeout },
+  async () => {
+    await using ensemble = await Ensemble.start({
+      voters: [quorate, apache, quorate],
+      configuration,
+    })
+    const member = ensemble.member(1)
+    await plantAndDelete(member)
+    await using zk = new ZooKeeper(member.address, { codec: 'bytes' })
+    const undo = await prepareUndo(zk, { root: '/t', deleted: true })
+    assert.deepEqual(undo.report().warnings, [])
+    // With equal logs, the higher ID wins. A server that stops in order would hand over to the Quorate member.
+    await ensemble.awaitEqualZxids()
+    await ensemble.member(3).kill()
+    assert.equal((await ensemble.awaitLeader()).id, 2)
+    await undo.apply()
+    assert.deepEqual(
+      undo.report().conflicts.map(({ path }) => path),
+      ['/t', '/t/b', '/t/c'],
+    )
+    await assertVersions(member, [1, 0, 0, 0])
+  },
+)
 
 test('a re-created top of a unit gets its version in a data group', { timeout }, async () => {
   await using servers = new ModeServers('raft,partitions', [])

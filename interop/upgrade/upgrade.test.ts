@@ -1,12 +1,10 @@
 /**
  * Follows docs/operations/upgrade.md from the previous release, back to it and forward again, while clients write. `INTEROP_UPGRADE` has
- * modes of `ModeServers`, separated by spaces. In a mode, `stock` adds kazoo, Curator, and Apache's Java and C clients, and `0.5.0`,
- * `0.6.0`, `0.7.0` or `0.8.0` starts from that release.
+ * modes of `ModeServers`, separated by spaces. In a mode, `stock` adds kazoo, Curator, and Apache's Java and C clients.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openAcl, type ZooKeeper } from '@quorate/client'
-import { hasCode } from '@quorate/client/zookeeper-error'
 import { packageVersion } from '@quorate/server/monitoring/server-version'
 import { adminRequest } from '../../harness/admin-api.ts'
 import type { Command } from '../../harness/child-program.ts'
@@ -22,10 +20,7 @@ import { StockClients } from '../continuity/stock-clients.ts'
 import { ModeServers } from '../mode-servers.ts'
 import { commitsByVersion, previousVersion } from '../releases/release-table.ts'
 
-const modes =
-  process.env['INTEROP_UPGRADE'] ??
-  'zab,joined,tls,stock raft,partitions paxos,rocksdb zab,joined,0.5.0 zab,joined,0.6.0 zab,joined,0.7.0 zab,joined,0.8.0'
-const earlier = ['0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const
+const modes = process.env['INTEROP_UPGRADE'] ?? 'zab,joined,tls,stock raft,partitions paxos,rocksdb'
 /** Its value names the stage of the test. */
 const stagePath = '/tenants/stage'
 
@@ -92,6 +87,7 @@ class UpgradeRun {
         assert.equal((await serverMetrics(member.port)).get('digest_mismatches_count'), '0')
         await member.stop(30_000)
         assert.equal(member.program.exitCode, 0, member.logTail())
+        assert.doesNotMatch(member.log(), /PEER_TOO_OLD/)
         await this.#installations[group.members.indexOf(member)]!.replace(program)
         await member.restart()
         await this.#untilHealthy()
@@ -143,8 +139,8 @@ async function valueAfter(zk: ZooKeeper, { cursor }: Stage): Promise<unknown> {
   throw new Error('the stream has ended')
 }
 
-/** Enforces grants, unless the rollback forbids that, and leaves a chunk of the history that 0.5.0 cannot read. */
-async function useNewFeatures(servers: ModeServers, zk: ZooKeeper): Promise<void> {
+/** Enforces grants, and changes an ACL, so that the history holds changes of ACLs too. */
+async function enforceGrants(servers: ModeServers, zk: ZooKeeper): Promise<void> {
   const leader = await servers.group.awaitLeader()
   for (const [path, allow] of [
     ['/', 'read'],
@@ -153,8 +149,7 @@ async function useNewFeatures(servers: ModeServers, zk: ZooKeeper): Promise<void
     ...(await zk.children('/')).map((name) => [`/${name}`, 'write']),
   ])
     await adminRequest(leader, '/v1/access/grants', { subject: 'everyone', path, allow }, 'PUT')
-  for (const mode of servers.has('0.5.0') ? ['enforce', 'off'] : ['enforce'])
-    await adminRequest(leader, '/v1/access/mode', { mode }, 'PUT')
+  await adminRequest(leader, '/v1/access/mode', { mode: 'enforce' }, 'PUT')
   await Promise.all([1, 2, 3].map(() => zk.setAcl(stagePath, openAcl)))
 }
 
@@ -172,9 +167,8 @@ for (const name of modes.split(' '))
     `an upgrade, a rollback and another upgrade lose no write or session: ${name}`,
     { timeout: 600_000 },
     async (t) => {
-      await using servers = new ModeServers(name, ['stock', ...earlier])
-      const older = earlier.find((it) => servers.has(it)) ?? previousVersion
-      const released = await quorateAt(commitsByVersion[older])
+      await using servers = new ModeServers(name, ['stock'])
+      const released = await quorateAt(commitsByVersion[previousVersion])
       const installations = [1, 2, 3].map(() => new Installation(released))
       const group = await servers.start(
         ['tickTime=2000', 'snapCount=1000', openHistory],
@@ -191,27 +185,16 @@ for (const name of modes.split(' '))
       await run.roll(quorate, 'leader last')
       const upgraded = await enterStage(zk, 'upgraded')
       assert.equal(await valueAfter(zk, original), upgraded.value)
-      await useNewFeatures(servers, zk)
+      await enforceGrants(servers, zk)
 
       await run.roll(released, 'leader first')
       await untilArchived(servers.backups)
       const rolledBack = await enterStage(zk, 'rolled back')
-      if (servers.has('0.5.0')) {
-        await assert.rejects(valueAfter(zk, upgraded), { code: /^Cursor(?:Expired|Foreign)$/ })
-        // The history survives if a member rebuilds it from its log. If not, the stream must fail rather than skip the change.
-        await valueAfter(zk, original).then(
-          (value) => assert.equal(value, upgraded.value),
-          (error: unknown) => assert.ok(hasCode(error, 'CursorExpired'), String(error)),
-        )
-      } else {
-        await assertEnforced(servers)
-        assert.equal(await valueAfter(zk, original), upgraded.value)
-        assert.equal(await valueAfter(zk, upgraded), rolledBack.value)
-      }
+      await assertEnforced(servers)
+      assert.equal(await valueAfter(zk, original), upgraded.value)
+      assert.equal(await valueAfter(zk, upgraded), rolledBack.value)
 
       await run.roll(quorate, 'leader first')
-      if (servers.has('0.5.0'))
-        await adminRequest(await group.awaitLeader(), '/v1/access/mode', { mode: 'enforce' }, 'PUT')
       await assertEnforced(servers)
       const last = await enterStage(zk, 'upgraded again')
       assert.equal(await valueAfter(zk, rolledBack), last.value)
