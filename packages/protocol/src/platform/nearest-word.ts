@@ -1,6 +1,7 @@
 /** Finds the word that a misspelt word was meant to be. */
+import editDistance from 'damerau-levenshtein'
 
-/** Returns the closest candidate, ignoring case, or undefined if none is within `distanceMax` edits. */
+/** Returns the closest candidate, ignoring case, or undefined if none is within `distanceMax` edits. A swap of two adjacent letters is one edit. */
 export function nearestWord(
   word: string,
   candidates: readonly string[],
@@ -9,31 +10,13 @@ export function nearestWord(
   let nearest: string | undefined
   let best = distanceMax + 1
   for (const candidate of candidates) {
-    const distance = editDistance(word.toLowerCase(), candidate.toLowerCase(), best)
+    // The library takes memory for the square of the length, and the word may be of any length.
+    if (Math.abs(word.length - candidate.length) >= best) continue
+    const distance = editDistance(word.toLowerCase(), candidate.toLowerCase()).steps
     if (distance < best) {
       best = distance
       nearest = candidate
     }
   }
   return nearest
-}
-
-/** Counts insertions, deletions, replacements and swaps of adjacent letters. The result is exact only below `limit`. */
-function editDistance(a: string, b: string, limit: number): number {
-  if (Math.abs(a.length - b.length) >= limit) return limit
-  let older: readonly number[] = []
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i)
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const replaced = row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)
-      const isSwap = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
-      next.push(
-        Math.min(replaced, row[j]! + 1, next[j - 1]! + 1, isSwap ? older[j - 2]! + 1 : limit),
-      )
-    }
-    older = row
-    row = next
-  }
-  return row[b.length]!
 }
