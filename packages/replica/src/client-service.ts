@@ -64,7 +64,7 @@ import { isEnding } from './sessions/ending-mark.ts'
 /** What a service needs from the replica that hosts it. */
 export interface ServicePorts extends ChangePorts {
   /** Without one, changes and histories are not offered. */
-  readonly changeJournal?: ChangeJournal | undefined
+  readonly changeJournal: ChangeJournal | undefined
   /** Requests one call of `turnEnded` after all available input has been handled. */
   requestTurnEnd(): void
   /** Advances the clock and calls `run` after `delayMs`. */
@@ -91,13 +91,7 @@ export interface ServiceParts {
 }
 
 export class ClientService
-  implements
-    RouterHost,
-    InputHost,
-    AuthorityHost,
-    WatchBudgetHost,
-    HoldHost,
-    Required<Pick<ConnectionHost, 'eventHeld'>>
+  implements RouterHost, InputHost, AuthorityHost, WatchBudgetHost, HoldHost, ConnectionHost
 {
   readonly tree: Tree
   readonly changeJournal: ChangeJournal | undefined
@@ -205,7 +199,7 @@ export class ClientService
     const authority = create(this, this.order)
     this.authority = authority
     this.#followRules()
-    this.coldRequests?.termStarted(authority.preparesWrites === true)
+    this.coldRequests?.termStarted(authority.preparesWrites)
     this.changes?.termStarted()
     return authority
   }
@@ -487,7 +481,7 @@ export class ClientService
 
   refuse(connection: ClientConnection, id: SessionId): void {
     // A client that learns of its expiry creates its ephemerals again, so it must retry until they are gone, if they can go.
-    if (isEnding(this.tree, id) && this.authority.isDiskFull !== true) connection.close()
+    if (isEnding(this.tree, id) && !this.authority.isDiskFull) connection.close()
     else this.#handshakes.refuse(connection, id)
   }
 
@@ -497,7 +491,7 @@ export class ClientService
     if (connection.isClosed) return
     codeProbe('hold.connection-released')
     // A gateway counts only the lanes whose loss disconnects their client.
-    if (connection.lane !== undefined) connection.lane.released?.(reason)
+    if (connection.lane !== undefined) connection.lane.released(reason)
     else {
       const counts = (this.#releasedCountByReason ??= {})
       counts[reason] = (counts[reason] ?? 0) + 1
@@ -508,7 +502,7 @@ export class ClientService
   }
 
   loadFor(writes: Iterable<UnansweredRequest>): Load | undefined {
-    return this.authority.preparesWrites === true ? this.cold?.loadForWrites(writes) : undefined
+    return this.authority.preparesWrites ? this.cold?.loadForWrites(writes) : undefined
   }
 
   resuming(connection: ClientConnection, resentWriteCount: number): void {

@@ -15,6 +15,7 @@ export interface FakeLog {
 
 export class FakeHistory implements StandaloneHistory {
   readonly hardState: undefined = undefined
+  readonly checkpointState: undefined = undefined
   readonly tree: Tree
   readonly replayed: Replayed
   lastZxid: Zxid
@@ -56,6 +57,19 @@ export class FakeHistory implements StandaloneHistory {
     ready(this.tree.openImage())
     return { cancel() {} }
   }
+
+  /** The tree is in memory, so there is no store. */
+  storeStatus(): undefined {
+    return undefined
+  }
+
+  maintainStore(): void {}
+
+  requestCheckpoint(): boolean {
+    return false
+  }
+
+  ticked(): void {}
 
   roll(): void {}
 

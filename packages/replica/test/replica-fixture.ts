@@ -39,6 +39,7 @@ import { replicaDefaults, type ReplicaOptions } from '../src/replica-options.ts'
 import { lend } from '../../simulator/src/network/lend.ts'
 import { freshTree } from '../../tree/test/tree-fixture.ts'
 import { FakeHistory } from './fake-history.ts'
+import { BasicDriver } from './basic-driver.ts'
 
 export interface Reply extends ReplyHeader {
   readonly body: Uint8Array
@@ -188,7 +189,7 @@ export const testOptions: ReplicaOptions = {
   random: () => 0.5,
 }
 
-export class TestReplica implements ServerDriver, ClientWorld {
+export class TestReplica extends BasicDriver implements ServerDriver, ClientWorld {
   readonly tree: Tree
   readonly replica: ServerReplica
   readonly reports: ReplicaReport[] = []
@@ -212,6 +213,7 @@ export class TestReplica implements ServerDriver, ClientWorld {
     tree: Tree = freshTree(),
     start: { replayedCount?: number; replayedBytes?: number; isDiskless?: boolean } = {},
   ) {
+    super()
     this.tree = tree
     this.#history = new FakeHistory(this, tree, start)
     this.replica = new ServerReplica({

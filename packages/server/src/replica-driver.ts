@@ -18,7 +18,6 @@ import { ServerReplica, type ServerReplicaParts } from '@quorate/replica/composi
 import type { ClientConnection } from '@quorate/replica/connection/client-connection'
 import type { ReplicaReport } from '@quorate/replica/driver-port'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import type { Complete } from '@quorate/protocol/complete'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { onProgress, progressed, progressIntervalMs } from './event-loop/progress.ts'
 import { alignedDelayMs, monotonicMs, Timers } from './event-loop/timers.ts'
@@ -49,7 +48,7 @@ export interface ReplicaDriverOptions {
   readonly failed: (error: Error) => void
 }
 
-export class ReplicaDriver implements Complete<ServerDriver>, ClientPortHandler<ClientConnection> {
+export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConnection> {
   readonly replica: ServerReplica
   readonly historyObserver: HistoryObserver | undefined
   readonly termObserver: TermObserver | undefined

@@ -111,7 +111,16 @@ export class ShadowReplica {
         storage: { ...storage, treeOptions: { ...storage.treeOptions, digestMismatched } },
         ensemble: this.#ensembleParts(),
       }),
-      historyObserver: { ...observer, ignoresReplay: true, appended() {}, synced() {} },
+      historyObserver: {
+        ...observer,
+        ignoresReplay: true,
+        replaying() {},
+        appended() {},
+        applying() {},
+        syncing() {},
+        synced() {},
+        tailTruncated() {},
+      },
       failed: (error) => {
         this.failure = error
         this.#sockets.destroyAll()

@@ -83,19 +83,19 @@ export async function dump(server: InspectedServer): Promise<CommandFields> {
 
 export function watches(server: InspectedServer): CommandFields {
   const view = server.watches()
-  const paths = view.lazyPathsBySessionId ?? view.pathsBySessionId
+  const paths = view.pathsBySessionId
   return { session_id_to_watched_paths: new Entries(bySession(paths)) }
 }
 
 export async function watchesByPath(server: InspectedServer): Promise<CommandFields> {
   const view = server.watches()
-  while (view.sweep?.() === true) await nextIteration()
+  while (view.sweep()) await nextIteration()
   return { path_to_session_ids: new Entries(view.sessionIdsByPath) }
 }
 
 export async function watchSummary(server: InspectedServer): Promise<CommandFields> {
   const view = server.watches()
-  while (view.sweep?.() === true) await nextIteration()
+  while (view.sweep()) await nextIteration()
   const { connectionCount, pathCount, watchCount } = view
   return { num_connections: connectionCount, num_paths: pathCount, num_total_watches: watchCount }
 }

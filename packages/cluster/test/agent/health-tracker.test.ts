@@ -19,7 +19,9 @@ function trackObserver(): (nowMs: number, learner: Partial<LearnerStatus>) => nu
       epoch: 1,
       leaderId: 1,
       clusterId: undefined,
-      learners: [{ ...observer, lastContactMs: nowMs, ...learner }],
+      learners: [
+        { ...observer, lastContactMs: nowMs, connectedAtMs: 0, isCaughtUp: false, ...learner },
+      ],
       lastContactMsByServerId: new Map<number, number>(),
       pendingSyncCount: 0,
       observerMasterId: undefined,

@@ -72,11 +72,11 @@ export interface LogStore {
   /** The text of the configuration in the state, if there is one. */
   readonly membershipText: string | undefined
   /** Set while this server may lack something that it acknowledged. It has no vote, and a leader must send it a snapshot. */
-  readonly needsSnapshot?: boolean
-  /** What is known about this history, also while it is damaged. Without it, the server takes the history of any leader. */
-  readonly lineage?: Lineage | undefined
+  readonly needsSnapshot: boolean
+  /** What is known about this history, also while it is damaged. If it is undefined, the server takes the history of any leader. */
+  readonly lineage: Lineage | undefined
   /** The log is a prefix of the history that this lineage describes. */
-  learnLineage?(lineage: Lineage): void
+  learnLineage(lineage: Lineage): void
   /** Takes a copy of the transaction. */
   append(proposal: Proposal): void
   /** Makes everything appended so far durable. One call is in flight at a time. */
@@ -93,8 +93,8 @@ export interface LogStore {
   readAfter(after: Zxid): ProposalReader | undefined
   /** The size of the newest snapshot file, and of the log files after the one that holds the transaction after `after`. */
   sizesAfter(after: Zxid): { readonly snapshotBytes: number; readonly logBytes: number }
-  /** Provides the two methods above for this zxid, in a form that does not block. Default: they do not block. */
-  surveyAfter?(after: Zxid, ready: (log: OlderLog) => void): void
+  /** Provides the two methods above for this zxid, in a form that does not block. */
+  surveyAfter(after: Zxid, ready: (log: OlderLog) => void): void
 }
 
 export type OlderLog = Pick<LogStore, 'readAfter' | 'sizesAfter'>
@@ -105,10 +105,10 @@ export interface SnapshotStore {
   receiveState(zxid: Zxid): StateReceiver
   /** Opens a snapshot of the current state. Only one can be open, so `ready` may be called later. */
   openImage(ready: (image: StateImage) => void): Appointment
-  /** Whether `receiveState` currently accepts the stream of a peer's `openFileImage`. Default false. */
-  readonly acceptsStoreFiles?: boolean
+  /** Whether `receiveState` currently accepts the stream of a peer's `openFileImage`. */
+  readonly acceptsStoreFiles: boolean
   /** Like `openImage`, but the image may consist of the files of a key-value store. Returns undefined if there is no such store. */
-  openFileImage?(ready: (image: StateImage) => void): Appointment | undefined
+  openFileImage(ready: (image: StateImage) => void): Appointment | undefined
 }
 
 /** Zab's two epoch files. */
@@ -117,9 +117,9 @@ export interface EpochStore {
   readonly acceptedEpoch: number
   /** The file is durable, and the property has changed, when `done` is called. */
   writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, done: () => void): void
-  /** The peers that are known to have had data. They are stored in the background. Default: nothing is remembered. */
-  readonly peersWithData?: readonly number[] | undefined
-  setPeersWithData?(serverIds: readonly number[]): void
+  /** The peers that are known to have had data. They are stored in the background. Undefined if nothing can be stored. */
+  readonly peersWithData: readonly number[] | undefined
+  setPeersWithData(serverIds: readonly number[]): void
 }
 
 /** What an engine must remember besides the log. */
@@ -129,9 +129,9 @@ export interface HardStateStore extends EpochStore {
   /** Replaces the record atomically. One call is in flight at a time, and a diskless server makes none. */
   writeHardState(state: HardState, done: () => void): void
   /** Does the first half of a likely write, which changes no record: at once if `done` waits for it, and otherwise in the background. */
-  prepareVote?(vote: HardState, done?: () => void): void
+  prepareVote(vote: HardState, done?: () => void): void
   /** Whether only the second half of this record's write is left. */
-  isPrepared?(state: HardState): boolean
+  isPrepared(state: HardState): boolean
 }
 
 /**
@@ -173,7 +173,7 @@ export interface EnginePorts {
   /** Returns a number in [0, 1). Seeded in simulation; in production it must differ between processes. */
   random(): number
   /** Whether the transaction `bytes[start, end)` can be parsed. An engine asks before it logs one from a peer. */
-  readonly isWellFormed?: (bytes: Uint8Array, start: number, end: number) => boolean
+  readonly isWellFormed: (bytes: Uint8Array, start: number, end: number) => boolean
 }
 
 /** The part of {@link EnginePorts} that the standalone engine needs. */

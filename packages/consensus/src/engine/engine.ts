@@ -29,9 +29,9 @@ export interface LearnerStatus extends LearnerView {
   /** When the last message from the learner arrived, on the engine's clock. */
   readonly lastContactMs: number
   /** When its current connection was opened, on the engine's clock. */
-  readonly connectedAtMs?: number
+  readonly connectedAtMs: number
   /** Whether it serves, may vote if it is made a voter, and has on its disk what the leader had a tick or two ago. */
-  readonly isCaughtUp?: boolean
+  readonly isCaughtUp: boolean
   /** Zab only: whether it is a Quorate server that follows reconfigurations. */
   readonly isReconfigurable?: boolean
 }
@@ -82,10 +82,9 @@ export interface Engine {
   readonly state: EngineState
   /** The last role has ended, but the log and the state may still change. */
   readonly isSettling: boolean
-  /** Default `none`. */
-  readonly apacheMembers?: ApachePresence
-  /** Whether a member is known to run Apache ZooKeeper. Default false. */
-  isApache?(serverId: number): boolean
+  readonly apacheMembers: ApachePresence
+  /** Whether a member is known to run Apache ZooKeeper. */
+  isApache(serverId: number): boolean
   /** Starts to look for a leader. The standalone engine starts to serve during this call. */
   start(): void
   /** Stops for good, and calls `done` when everything that was appended is durable. */
@@ -98,7 +97,7 @@ export interface Engine {
    * Shows the peers that this server is alive although its timers are overdue. Unlike all other methods, it may be called in the middle
    * of an event: it only writes to links, and leaves buffered output where it is.
    */
-  keepAlive?(): void
+  keepAlive(): void
   status(): EngineStatus
   /**
    * Makes this leader drop further submissions, commit the proposals in flight and step down in favour of another voter, which leads
@@ -110,14 +109,14 @@ export interface Engine {
   transferLeadership(successorId?: number, isStopping?: boolean): boolean
   /**
    * Makes this server vote only for others in an election that begins within two ticks. If this is called on all voters but one before a
-   * transfer that needs an election, that one is elected. Only Zab has it, for peers that do not support transfers.
+   * transfer that needs an election, that one is elected. Only Zab needs it, for peers that do not support transfers.
    */
-  giveWay?(): void
+  giveWay(): void
   /**
    * Offers a configuration that is known to be committed. A server that is looking for a leader adopts it if it is newer than its
    * own, because the voters that it knows may all have left.
    */
-  offerMembership?(membership: Membership): void
+  offerMembership(membership: Membership): void
   /** Makes a server that is looking for a leader apply its whole log, committed or not, as a restart would. */
-  applyLog?(): void
+  applyLog(): void
 }

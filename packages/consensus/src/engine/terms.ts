@@ -44,9 +44,9 @@ export interface Learner {
   readonly serverId: number
   /**
    * Whether its revalidations must be answered in request order, even those of different sessions. An Apache ZooKeeper observer master
-   * compares each answer with its oldest request only, and one mismatch blocks all later answers to its observers. Default false.
+   * compares each answer with its oldest request only, and one mismatch blocks all later answers to its observers.
    */
-  readonly needsOrderedRevalidations?: boolean
+  readonly needsOrderedRevalidations: boolean
 }
 
 /** A client request that a learner forwards to the leader. */
@@ -74,13 +74,13 @@ export interface ProposalSink {
 export interface LeaderTerm extends ProposalSink {
   readonly role: 'leading'
   readonly epoch: number
-  /** Followers may deliver the proposals up to here before this server does (ADR 72). Default: none. */
-  readonly offeredZxid?: Zxid
+  /** Followers may deliver the proposals up to here before this server does (ADR 72). */
+  readonly offeredZxid: Zxid
   /**
    * Calls `reached`, possibly at once, when this server has delivered what its followers had. It waits for no disk if they answer a ping.
    * @param learnerBits has `1 << serverId` for each follower that matters. Default: all.
    */
-  catchUp?(reached: () => void, learnerBits?: number): void
+  catchUp(reached: () => void, learnerBits?: number): void
   /** Call this after all available input has been handled, so that appends share one fsync and each link gets one write. */
   turnEnded(): void
   /**
@@ -88,7 +88,7 @@ export interface LeaderTerm extends ProposalSink {
    * and everything submitted before the call has been delivered. `confirmed` is never called if this server stops leading first.
    */
   confirmLeadership(confirmed: () => void): void
-  /** Like {@link confirmLeadership}, but it waits for no delivery, and so for no disk. A standalone server has no need of it. */
+  /** Like {@link confirmLeadership}, but it waits for no delivery, and so for no disk. A standalone server lacks it, because no other server can lead. */
   confirmQuorum?(confirmed: () => void): void
   /** Answers {@link LeaderHost.syncAsked}. The answer follows everything committed so far. */
   answerSync(learner: Learner): void
@@ -103,7 +103,7 @@ export interface LeaderTerm extends ProposalSink {
    * @returns whether it is, a catch-up is short of memory, or so many followers' stores are behind that the others are no quorum.
    * The learners are told the result.
    */
-  shareBacklog?(isBehind: boolean): boolean
+  shareBacklog(isBehind: boolean): boolean
 }
 
 /** The fields of a reconfig request, as text; undefined: not given. */
@@ -124,9 +124,9 @@ export interface LearnerTerm {
   readonly leaderId: number
   /**
    * Whether this server has been served by more than one observer master in this epoch, or by a master and the leader. Requests that it
-   * forwarded in an earlier term may then still reach the leader after those of this term. Default false.
+   * forwarded in an earlier term may then still reach the leader after those of this term.
    */
-  readonly hasChangedMaster?: boolean
+  readonly hasChangedMaster: boolean
   turnEnded(): void
   /** Forwards a request to the leader. Requests arrive in call order. */
   forward(request: ForwardedRequest): void
@@ -138,11 +138,11 @@ export interface LearnerTerm {
   /** Asks whether a session that has reconnected to this server is alive ({@link LearnerHost.revalidated}). */
   revalidate(session: SessionId, timeoutMs: number): void
   /** Reports {@link LearnerHost.takeTouches} to the leader. Its receipts arrive in call order, as revalidations of session 0. */
-  reportTouches?(): void
-  /** Whether the leader adds a quarter of a tick to each session's timeout. Default false. */
-  readonly hasExpiryGrace?: boolean
+  reportTouches(): void
+  /** Whether the leader adds a quarter of a tick to each session's timeout. */
+  readonly hasExpiryGrace: boolean
   /** Like {@link LeaderTerm.shareBacklog}. @returns the latest result that the leader has sent */
-  shareBacklog?(isBehind: boolean): boolean
+  shareBacklog(isBehind: boolean): boolean
   /**
    * Whether the leader confirms its leadership before it answers a sync, which makes a sync a barrier for linearizable reads. Apache
    * ZooKeeper leaders do not.
@@ -155,10 +155,10 @@ export interface LearnerTerm {
   readonly fencesMoves: boolean
   /** Whether the leader is older than ZooKeeper 3.5. Such a leader never answers write types that it does not know. */
   readonly isLeaderBefore35: boolean
-  /** Whether the leader can prepare the writes of ClickHouse Keeper. Default false. */
-  readonly hasKeeperWrites?: boolean
-  /** Whether the leader bounds the transaction of a multi that exceeds `jute.maxbuffer`. Default false. */
-  readonly hasLongMultis?: boolean
+  /** Whether the leader can prepare the writes of ClickHouse Keeper. */
+  readonly hasKeeperWrites: boolean
+  /** Whether the leader bounds the transaction of a multi that exceeds `jute.maxbuffer`. */
+  readonly hasLongMultis: boolean
 }
 
 export type Term = LeaderTerm | LearnerTerm
@@ -194,7 +194,7 @@ export interface LearnerHost {
 /** Is notified when this server starts and stops serving as a leader, follower or observer. */
 export interface ConsensusHost {
   /** Set while memory is short: what may be queued for a learner that the quorum does not need. One that starts over gets up to four times as much. */
-  readonly backlogBytesMax?: number | undefined
+  readonly backlogBytesMax: number | undefined
   /** This server leads. It has every transaction that was ever delivered, and serves clients from now on. */
   leadingStarted(term: LeaderTerm): LeaderHost
   /** This server is in sync with its leader, and serves clients from now on. */
@@ -209,12 +209,12 @@ export interface ConsensusHost {
    * Between terms: other servers follow a newer leader than the one that this server last served under, and this server cannot connect to
    * it. May be called more than once.
    */
-  leaderUnreachable?(): void
+  leaderUnreachable(): void
   /**
-   * Whether grants are enforced, so that the engine refuses the peers whose hosts lack this method (ADR 61).
+   * Whether grants are enforced, so that the engine refuses the peers that cannot enforce them (ADR 61). Undefined if this host cannot.
    * @param tail returns the logged transactions that have not been applied
    */
-  enforcesGrants?(tail: () => readonly Proposal[]): boolean
+  readonly enforcesGrants: ((tail: () => readonly Proposal[]) => boolean) | undefined
   /** A delivered transaction has changed the membership to this text. */
   membershipChanged(text: string): void
   /** There is work for `turnEnded`: call it once, after all available input has been handled. */

@@ -6,7 +6,7 @@ import { Message, welcomeCodec } from '../replication/network/messages.ts'
 import type { ChannelHandler } from '../replication/network/peer-channel.ts'
 import type { Activity, LogSourceParts, Server } from '../replication/protocol.ts'
 
-export class LogSource implements Activity, Required<Omit<ChannelHandler, 'rawReceived'>> {
+export class LogSource implements Activity, ChannelHandler {
   readonly state = 'looking'
   readonly #server: Server
   readonly #parts: LogSourceParts

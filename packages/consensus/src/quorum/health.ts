@@ -109,7 +109,7 @@ export function isLearnerInSync(
   { isCaughtUp, lastContactMs }: LearnerStatus,
   { nowMs, tickTimeMs }: Pick<LeaderState, 'nowMs' | 'tickTimeMs'>,
 ): boolean {
-  return isCaughtUp === true && nowMs - lastContactMs <= contactTicks * tickTimeMs
+  return isCaughtUp && nowMs - lastContactMs <= contactTicks * tickTimeMs
 }
 
 /** The health of group 0. Undefined unless this server leads it. Call it only while the server serves. */

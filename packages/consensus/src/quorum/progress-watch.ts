@@ -76,12 +76,12 @@ export class ProgressWatch {
     const joined = learners.flatMap((it) => {
       const first = this.#joinedById.get(it.serverId)
       if (first !== undefined && first.connectedAtMs === it.connectedAtMs) return first
-      return it.isCaughtUp === true ? it : []
+      return it.isCaughtUp ? it : []
     })
     this.#joinedById = new Map(joined.map((it) => [it.serverId, it]))
     const before = this.progress.lagging.map(({ serverId }) => serverId)
     return learners
-      .filter((it) => it.isCaughtUp !== true && this.#isTracked(it))
+      .filter((it) => !it.isCaughtUp && this.#isTracked(it))
       .filter((it) => nowMs - it.lastContactMs < this.#limitMs)
       .filter((it) => it.ackedZxid < dueZxid || before.includes(it.serverId))
       .map(({ serverId, isVoter }) => ({ serverId, isVoter }))

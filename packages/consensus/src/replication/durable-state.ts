@@ -50,7 +50,7 @@ export class DurableState {
       votedFor: -1,
       acceptedEpoch: 0,
     }
-    if (log.needsSnapshot !== true) return
+    if (!log.needsSnapshot) return
     const { clusterId, isClusterFinal } = this.identity
     this.#current = {
       ...this.#current,
@@ -102,13 +102,13 @@ export class DurableState {
   /** Prepares the vote of this server's next campaign. */
   expectCampaign(votedFor: number): void {
     const epoch = this.#current.epoch + 1
-    this.#store.prepareVote?.({ ...this.#current, standing: 'member', epoch, votedFor })
+    this.#store.prepareVote({ ...this.#current, standing: 'member', epoch, votedFor })
   }
 
-  /** Prepares a vote, or else rewrites the hard state, and measures how long a vote takes to store now. */
+  /** Prepares a vote, and measures how long a vote takes to store now. */
   rehearseVote(epoch: number, votedFor: number): void {
     if (this.#isBlank || this.#isDiskless || this.#isUnstored || this.#isWriting) return
-    this.#write(this.#store.prepareVote && { ...this.#current, epoch, votedFor })
+    this.#write({ ...this.#current, epoch, votedFor })
     this.#timeVote()
   }
 
@@ -163,7 +163,7 @@ export class DurableState {
     if (isSimulated()) assertInvariant(!this.#isWriting, 'one hard state is written at a time')
     const { epoch } = this.#current
     this.#isWriting = true
-    const isHalf = likelyVote !== undefined || this.#store.isPrepared?.(this.#current) === true
+    const isHalf = likelyVote !== undefined || this.#store.isPrepared(this.#current)
     const written = (): void => {
       if (likelyVote === undefined) this.#storedEpoch = epoch
       this.#wasHalfWrite = isHalf
@@ -176,7 +176,7 @@ export class DurableState {
       for (const done of due) done()
     }
     if (likelyVote === undefined) this.#store.writeHardState(this.#current, written)
-    else this.#store.prepareVote!(likelyVote, written)
+    else this.#store.prepareVote(likelyVote, written)
   }
 }
 

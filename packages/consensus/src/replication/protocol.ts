@@ -48,9 +48,13 @@ export interface Activity {
 }
 
 /** An activity in which the server has a term. */
-export type RoleActivity = Required<
-  Omit<Activity, 'isCampaigning' | 'hasQueuedEntries' | 'learners'>
->
+export interface RoleActivity extends Activity {
+  readonly leader: Activity['leader']
+  readonly contactMs: number
+  turnEnded(): void
+  keepAlive(): void
+  end(): void
+}
 
 export interface CampaignParts {
   /** The campaigns that this server has lost since its last term. */

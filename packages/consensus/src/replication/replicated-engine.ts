@@ -52,10 +52,10 @@ const yieldSteps = 3
 /** Creates the next activity; undefined when the engine has stopped. */
 type NextActivity = (life: RoleLife) => Activity | undefined
 
-export class ReplicatedEngine implements Required<
-  Omit<Engine, 'giveWay' | 'apacheMembers' | 'isApache'>
-> {
+export class ReplicatedEngine implements Engine {
   readonly name: HardState['engine']
+  /** Apache ZooKeeper runs only Zab. */
+  readonly apacheMembers = 'none'
   isSettling = false
   readonly #server: Server
   readonly #protocol: Protocol
@@ -175,6 +175,13 @@ export class ReplicatedEngine implements Required<
   transferLeadership(successorId?: number, isStopping?: boolean): boolean {
     return this.#activity instanceof Leader && this.#activity.transfer(successorId, isStopping)
   }
+
+  isApache(): boolean {
+    return false
+  }
+
+  /** Every peer supports transfers, so no transfer needs an election. */
+  giveWay(): void {}
 
   applyLog(): void {
     const { log } = this.#server

@@ -1,13 +1,12 @@
 /** The standalone engine as an {@link Engine}. It leads from `start` to `stop`, and has no peers. */
 import { epochOf } from '@quorate/protocol/txn/zxid'
-import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
+import type { Engine, EngineState, EngineStatus } from '../engine/engine.ts'
 import type { StandalonePorts } from '../engine/engine-ports.ts'
-import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
 import type { LeaderHost } from '../engine/terms.ts'
-import { refuseLink } from '../parts/peers/peer-limits.ts'
 import { StandaloneEngine } from './standalone.ts'
+import { VotelessEngine } from '../parts/voteless-engine.ts'
 
-export class StandaloneMember implements Engine {
+export class StandaloneMember extends VotelessEngine implements Engine {
   readonly name = 'standalone'
   readonly isSettling = false
   state: EngineState = 'looking'
@@ -16,6 +15,7 @@ export class StandaloneMember implements Engine {
   #host: LeaderHost | undefined
 
   constructor(ports: StandalonePorts) {
+    super()
     this.#ports = ports
     const { log } = ports
     this.#term = new StandaloneEngine(log.lastZxid, {
@@ -42,10 +42,6 @@ export class StandaloneMember implements Engine {
     done()
   }
 
-  accept(_port: PeerPort, link: PeerLink): PeerLinkListener {
-    return refuseLink(link)
-  }
-
   turnEnded(): void {
     if (this.state === 'leading') this.#term.turnEnded()
   }
@@ -62,9 +58,5 @@ export class StandaloneMember implements Engine {
       pendingSyncCount: 0,
       observerMasterId: undefined,
     }
-  }
-
-  transferLeadership(): boolean {
-    return false
   }
 }

@@ -12,6 +12,8 @@ import { ProposalMemory } from '../parts/log/proposal-memory.ts'
 
 export class StandaloneEngine implements ConsensusEngine {
   readonly role = 'leading'
+  /** There are no followers, so none delivers early. */
+  readonly offeredZxid = 0
   readonly #effects: ConsensusEffects
   readonly #undelivered: Proposal[] = []
   /** Pending confirmations, ordered by the zxid that must be delivered first. */
@@ -85,6 +87,14 @@ export class StandaloneEngine implements ConsensusEngine {
   confirmLeadership(confirmed: () => void): void {
     if (this.#undelivered.length === 0) confirmed()
     else this.#confirmations.push({ after: this.#lastZxid, confirmed })
+  }
+
+  catchUp(reached: () => void): void {
+    reached()
+  }
+
+  shareBacklog(isBehind: boolean): boolean {
+    return isBehind
   }
 
   /** There are no learners to answer. */

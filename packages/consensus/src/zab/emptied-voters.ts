@@ -17,7 +17,7 @@ type Ports = Pick<ZabPorts, 'history' | 'memberships'>
 
 /** What this server's notifications say about its data. */
 export function dataCapability({ history }: Ports): number {
-  if (history.needsSnapshot === true) return PeerCapability.needsRepair
+  if (history.needsSnapshot) return PeerCapability.needsRepair
   const hasData = history.peersWithData !== undefined && history.currentEpoch > 0
   return hasData ? PeerCapability.hasData : 0
 }
@@ -26,7 +26,7 @@ export function dataCapability({ history }: Ports): number {
 export function rememberPeers({ history, memberships }: Ports, serverIds: readonly number[]): void {
   const known = history.peersWithData ?? []
   const added = serverIds.filter((id) => !known.includes(id) && isMember(memberships, id))
-  if (added.length > 0) history.setPeersWithData?.([...new Set([...known, ...added])])
+  if (added.length > 0) history.setPeersWithData([...new Set([...known, ...added])])
 }
 
 /**
@@ -38,7 +38,7 @@ export function epochBelow(
   senderId: number,
   { state, lineage, capabilities = 0 }: Notification,
 ): number | undefined {
-  if (history.lastZxid !== 0 || history.needsSnapshot === true) return undefined
+  if (history.lastZxid !== 0 || history.needsSnapshot) return undefined
   const { quorums } = memberships.committed
   const mayLead =
     quorums.isVoter(senderId) &&
@@ -50,7 +50,7 @@ export function epochBelow(
 
 /** The ID of a removed server may be given to a new one. */
 export function forgetRemovedPeers({ history, memberships }: Ports): void {
-  history.setPeersWithData?.(history.peersWithData?.filter((id) => isMember(memberships, id)) ?? [])
+  history.setPeersWithData(history.peersWithData?.filter((id) => isMember(memberships, id)) ?? [])
 }
 
 export function isEmptied({ history }: Ports, serverId: number, currentEpoch: number): boolean {

@@ -11,7 +11,6 @@ import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LogCode } from '../log-codes/log-codes.ts'
-import type { ElectionHost } from './election/election-ports.ts'
 import { FastLeaderElection } from './election/fast-leader-election.ts'
 import type { ElectionState } from './election/vote.ts'
 import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
@@ -148,7 +147,7 @@ export class ZabEngine {
         roundTripMs: () => reachLimit.longestSetupMs,
         capabilities: () => this.#exclusions.capabilities | dataCapability(ports),
         lineage: () => history.lineage,
-      } satisfies Required<ElectionHost>,
+      },
     })
   }
 
@@ -333,7 +332,7 @@ export class ZabEngine {
     if (this.#isStopped) return
     if (isSimulated()) this.#assertBetweenRoles()
     this.#state = 'looking'
-    const { lastZxid, currentEpoch, needsSnapshot = false } = this.#ports.history
+    const { lastZxid, currentEpoch, needsSnapshot } = this.#ports.history
     if (this.#options.reconfigEnabled && !needsSnapshot) alignMembershipWithHistory(this.#ports)
     assertInvariant(
       this.#logSync.durable >= lastZxid,
@@ -397,7 +396,7 @@ export class ZabEngine {
     )
     if (isSimulated()) {
       this.#assertBetweenRoles()
-      const isIntact = !this.#options.isDiskless && this.#ports.history.needsSnapshot !== true
+      const isIntact = !this.#options.isDiskless && !this.#ports.history.needsSnapshot
       assertInvariant(state !== 'leading' || isIntact, 'a leader has an intact disk')
       assertInvariant(!this.#isStopped, 'a stopped engine begins no role')
     }
@@ -504,8 +503,7 @@ export class ZabEngine {
       else if (end.givesWayMs !== undefined)
         this.#givesWayUntilMs = this.#ports.clock.nowMs + end.givesWayMs
       const mayNotLead =
-        (isDiskless || this.#ports.history.needsSnapshot === true) &&
-        end.designatedLeader === serverId
+        (isDiskless || this.#ports.history.needsSnapshot) && end.designatedLeader === serverId
       if (end.designatedLeader === undefined || mayNotLead) return this.#lookAfter(lookDelayMs)
       this.#followDesignated(end.designatedLeader)
       if (end.isTransfer === true) this.#limitTransfer()

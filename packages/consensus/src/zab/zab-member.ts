@@ -23,7 +23,7 @@ import type { ZabHistory, ZabPorts } from './zab-ports.ts'
 /** The address that a server outside the membership advertises. No peer connects back to it. */
 const unknownAddress = { host: '0.0.0.0', port: 0 }
 
-export class ZabMember implements Required<Engine> {
+export class ZabMember implements Engine {
   readonly name = 'zab'
   readonly #ports: EnginePorts
   readonly #elections: ElectionConnections
@@ -38,7 +38,7 @@ export class ZabMember implements Required<Engine> {
     const reachLimit = new ReachLimit(options)
     const dial = reachLimit.timing(ports)
     this.#elections = this.#electionConnections(options, dial)
-    const zabPorts: Required<ZabPorts> = {
+    const zabPorts: ZabPorts = {
       clock: ports.clock,
       history: historyOf(ports),
       memberships: ports.memberships,
@@ -154,7 +154,7 @@ export class ZabMember implements Required<Engine> {
 }
 
 export function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
-  const history: Required<ZabHistory> = {
+  const history: ZabHistory = {
     get lastZxid() {
       return log.lastZxid
     },
@@ -171,16 +171,16 @@ export function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistor
       return hardState.acceptedEpoch
     },
     get needsSnapshot() {
-      return log.needsSnapshot === true
+      return log.needsSnapshot
     },
     get lineage() {
       return log.lineage
     },
-    learnLineage: (lineage) => log.learnLineage?.(lineage),
+    learnLineage: (lineage) => log.learnLineage(lineage),
     get peersWithData() {
       return hardState.peersWithData
     },
-    setPeersWithData: (serverIds) => hardState.setPeersWithData?.(serverIds),
+    setPeersWithData: (serverIds) => hardState.setPeersWithData(serverIds),
     append: (proposal) => log.append(proposal),
     sync: (done) => log.sync(done),
     apply: (proposal) => log.apply(proposal),
@@ -191,9 +191,9 @@ export function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistor
     receiveState: (zxid) => snapshots.receiveState(zxid),
     openImage: (ready) => snapshots.openImage(ready),
     get acceptsStoreFiles() {
-      return snapshots.acceptsStoreFiles === true
+      return snapshots.acceptsStoreFiles
     },
-    openFileImage: (ready) => snapshots.openFileImage?.(ready),
+    openFileImage: (ready) => snapshots.openFileImage(ready),
     writeEpoch: (name, epoch, done) => hardState.writeEpoch(name, epoch, done),
   }
   // V8 keeps a literal with getters in a slow hash table, unless it is a prototype.

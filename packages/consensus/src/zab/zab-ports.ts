@@ -41,7 +41,7 @@ export interface ZabPorts<Code extends string = string> {
   dialMaster(serverId: number, listener: DialListener): Dialling
   report(report: ZabReport<Code>): void
   /** See {@link EnginePorts.isWellFormed}. */
-  readonly isWellFormed?: EnginePorts['isWellFormed']
+  readonly isWellFormed: EnginePorts['isWellFormed']
 }
 
 /** The settings of `ZabEngine`, which does not own the election's connections. */

@@ -5,22 +5,21 @@
  * 2. It introduces itself with the accepted epoch 0. An Apache leader that is choosing its epoch exceeds that of any learner.
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
+import type { Engine, EngineState, EngineStatus } from '../engine/engine.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts } from '../engine/engine-ports.ts'
-import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
 import { GrantGate } from '../parts/peers/grant-gate.ts'
 import { RivalGate } from '../parts/peers/rival-gate.ts'
 import { LogSync } from '../parts/log/log-sync.ts'
-import { refuseLink } from '../parts/peers/peer-limits.ts'
 import { ProposalWindow } from '../parts/log/proposal-window.ts'
 import type { RoleEnd } from '../parts/role-life.ts'
 import { Learner } from './learner/learner.ts'
 import type { RoleParts } from './role-parts.ts'
 import { historyOf } from './zab-member.ts'
 import type { ZabHistory, ZabPorts } from './zab-ports.ts'
+import { VotelessEngine } from '../parts/voteless-engine.ts'
 
-export class ZabShadow implements Engine {
+export class ZabShadow extends VotelessEngine implements Engine {
   readonly name = 'zab'
   isSettling = false
   /** Why the last role ended by itself. */
@@ -30,6 +29,7 @@ export class ZabShadow implements Engine {
   #isServing = false
 
   constructor(options: EngineOptions, enginePorts: EnginePorts) {
+    super()
     const ports = portsOf(enginePorts)
     const logSync: LogSync = new LogSync(ports.history, ports.clock, () => window.lastDelivered)
     const window = new ProposalWindow(options.commitLogCount, logSync, options.commitLogBytesMax)
@@ -84,10 +84,6 @@ export class ZabShadow implements Engine {
     else learner.end(settle)
   }
 
-  accept(_port: PeerPort, link: PeerLink): PeerLinkListener {
-    return refuseLink(link)
-  }
-
   turnEnded(): void {
     this.#learner?.turnEnded()
     this.#parts.window.turnEnded(false)
@@ -105,10 +101,6 @@ export class ZabShadow implements Engine {
       pendingSyncCount: 0,
       observerMasterId: this.#learner?.peerId,
     }
-  }
-
-  transferLeadership(): boolean {
-    return false
   }
 }
 

@@ -2,7 +2,12 @@
  * A history in memory that forgets, when its server crashes, what was not synced. Its state is the list of the applied
  * transactions, and a snapshot is that list.
  */
-import type { ProposalReader, StateImage, StateReceiver } from '../../src/engine/engine-ports.ts'
+import type {
+  OlderLog,
+  ProposalReader,
+  StateImage,
+  StateReceiver,
+} from '../../src/engine/engine-ports.ts'
 import type { HardState } from '../../src/engine/hard-state.ts'
 import type { Appointment } from '../../src/engine/peer-link.ts'
 import type { Proposal } from '../../src/engine/terms.ts'
@@ -32,6 +37,11 @@ export class MemoryHistory implements ZabHistory {
   /** As it is on disk. */
   hardState: HardState | undefined
   membershipText: string | undefined
+  needsSnapshot = false
+  /** By default this history knows no lineage, and remembers no peers. */
+  readonly lineage = undefined
+  peersWithData: readonly number[] | undefined
+  readonly acceptsStoreFiles = false
   recent: readonly Proposal[] = []
   /** All that was applied to the state, oldest first. */
   applied: Proposal[] = []
@@ -131,6 +141,21 @@ export class MemoryHistory implements ZabHistory {
     })
   }
 
+  /** Takes as long as a whole write, and leaves nothing prepared. */
+  prepareVote(_vote: HardState, done?: () => void): void {
+    if (done !== undefined) this.writeHardState(this.hardState!, done)
+  }
+
+  isPrepared(): boolean {
+    return false
+  }
+
+  learnLineage(): void {}
+
+  setPeersWithData(serverIds: readonly number[]): void {
+    if (this.peersWithData !== undefined) this.peersWithData = serverIds
+  }
+
   truncate(zxid: Zxid, done: (isDone: boolean) => void): void {
     const isKnown = zxid === this.snapshotZxid || this.log.some((it) => it.zxid === zxid)
     this.#changeLog(
@@ -190,6 +215,14 @@ export class MemoryHistory implements ZabHistory {
     this.hardState = undefined
     this.#disk = { snapshot: [], snapshotZxid: 0, log: [], currentEpoch: 0, acceptedEpoch: 0 }
     this.crash()
+  }
+
+  openFileImage(): undefined {
+    return undefined
+  }
+
+  surveyAfter(_after: Zxid, ready: (log: OlderLog) => void): void {
+    ready(this)
   }
 
   readAfter(after: Zxid): ProposalReader | undefined {

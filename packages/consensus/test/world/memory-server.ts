@@ -39,10 +39,13 @@ interface Operation {
 export class MemoryServer extends MemoryNode implements ConsensusHost {
   readonly history: MemoryHistory
   /** Takes the place of the recording replica. */
-  replica: Omit<ConsensusHost, 'requestTurnEnd'> | undefined
+  replica:
+    | Pick<ConsensusHost, 'leadingStarted' | 'learningStarted' | 'termEnded' | 'membershipChanged'>
+    | undefined
   term: Term | undefined
-  /** Without it, the server is like one of an earlier release. */
-  enforcesGrants?: () => boolean
+  /** Without it, the server is like Apache ZooKeeper, which cannot enforce grants. */
+  enforcesGrants: (() => boolean) | undefined
+  backlogBytesMax: number | undefined
   /** What was delivered in terms since the last start. */
   delivered: Proposal[] = []
   engine: ZabEngine | undefined
@@ -93,6 +96,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
         restart: () => {},
       },
       host: this,
+      isWellFormed: isWellFormedTxn,
       dial: (serverId, listener) => this.dial('quorum', serverId, listener, []),
       dialMaster: (serverId, listener) =>
         this.#dial(serverId, listener, ({ engine }, link) => engine!.acceptObserver(link)),

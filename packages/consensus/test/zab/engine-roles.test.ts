@@ -64,8 +64,7 @@ function following(fixture = started()) {
 
 function remembering(peersWithData: readonly number[], options: RoleFixtureOptions = {}) {
   const fixture = new RoleFixture({ disk: diskAt11, ...options })
-  const setPeersWithData = (ids: number[]) => (fixture.history.peersWithData = ids)
-  Object.assign(fixture.history, { peersWithData, setPeersWithData })
+  fixture.history.peersWithData = peersWithData
   return fixture.startEngine()
 }
 

@@ -37,7 +37,7 @@ export interface RoleFixtureOptions {
   readonly options?: Partial<ZabOptions>
   readonly voters?: readonly number[]
   readonly observers?: readonly number[]
-  /** Without it, the server is like one of an earlier release. */
+  /** Without it, the server is like Apache ZooKeeper, which cannot enforce grants. */
   readonly enforcesGrants?: () => boolean
 }
 
@@ -92,7 +92,7 @@ export class ScriptedPeer extends FakeLink {
 }
 
 export class RoleFixture extends VirtualTime {
-  readonly history: MemoryHistory & { needsSnapshot?: boolean; peersWithData?: readonly number[] }
+  readonly history: MemoryHistory
   readonly memberships: MemoryMemberships
   /** The calls to the host and to the election's transport that have no field of their own. */
   readonly calls: string[] = []
@@ -298,6 +298,8 @@ export class RoleFixture extends VirtualTime {
         restart: () => this.calls.push('restart'),
       },
       host: {
+        backlogBytesMax: undefined,
+        enforcesGrants: undefined,
         leadingStarted: (term) => {
           this.isServing = true
           this.term = term

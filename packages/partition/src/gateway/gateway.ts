@@ -198,12 +198,12 @@ export class Gateway {
       holdOverflowed() {},
       drop: (connection, code, reason) => connection.drop(code, reason),
       touch({ sessionId }) {
-        rootService?.()?.touch?.(sessionId)
+        rootService?.()?.touch(sessionId)
         return rootService !== undefined || parts.hasExpired?.(sessionId) === true
       },
-      isInTerm: ({ sessionId }) => rootService?.()?.serves?.(sessionId) === true,
+      isInTerm: ({ sessionId }) => rootService?.()?.serves(sessionId) === true,
       confirmTouches: (confirmed) =>
-        rootService!()!.confirmTouches!((graceMs) => environment.defer(() => confirmed(graceMs))),
+        rootService!()!.confirmTouches((graceMs) => environment.defer(() => confirmed(graceMs))),
     }
   }
 

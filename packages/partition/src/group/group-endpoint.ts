@@ -73,7 +73,7 @@ export class GroupEndpoint {
   }
 }
 
-class EndpointCore implements Required<GroupMode>, ChannelHost {
+class EndpointCore implements GroupMode, ChannelHost {
   readonly group: GroupId
   readonly isRoot: boolean
   readonly replica: ServerReplica

@@ -53,7 +53,7 @@ export interface LaneOutlet {
   forget(lane: number): void
 }
 
-export class ServedLane implements ClientLink, Required<LanePort> {
+export class ServedLane implements ClientLink, LanePort {
   readonly id: number
   readonly remoteAddress: string
   readonly remotePort: number

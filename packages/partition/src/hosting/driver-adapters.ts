@@ -14,17 +14,14 @@ export function environmentOf({ driver, options }: ServerReplicaParts): Environm
       }
     })(),
     wallMs: () => driver.wallMs,
-    defer: (run) => yieldToInput(driver, run),
+    defer: (run) => driver.yieldToInput(run),
     random: options.random,
     report: (report) => driver.report(report),
   }
 }
 
 /** The same driver with a second observer of terms. */
-export function observingTerms(
-  driver: ServerDriver,
-  observer: TermObserver,
-): Required<ServerDriver> {
+export function observingTerms(driver: ServerDriver, observer: TermObserver): ServerDriver {
   return {
     termObserver: {
       termStarted(...term) {
@@ -40,7 +37,7 @@ export function observingTerms(
       return driver.historyObserver
     },
     get isShortOfSpace() {
-      return driver.isShortOfSpace === true
+      return driver.isShortOfSpace
     },
     get monotonicMs() {
       return driver.monotonicMs
@@ -50,18 +47,12 @@ export function observingTerms(
     },
     after: (delayMs, run) => driver.after(delayMs, run),
     alignedDelayMs: driver.alignedDelayMs,
-    yieldToInput: (run) => yieldToInput(driver, run),
-    runSyncCompletion: (run) =>
-      driver.runSyncCompletion === undefined ? run() : driver.runSyncCompletion(run),
+    yieldToInput: (run) => driver.yieldToInput(run),
+    runSyncCompletion: (run) => driver.runSyncCompletion(run),
     requestTurnEnd: () => driver.requestTurnEnd(),
     writeSnapshot: (image, ended) => driver.writeSnapshot(image, ended),
     abortSnapshot: () => driver.abortSnapshot(),
     report: (report) => driver.report(report),
     failed: (error) => driver.failed(error),
   }
-}
-
-function yieldToInput(driver: ServerDriver, run: () => void): void {
-  if (driver.yieldToInput === undefined) driver.after(0, run)
-  else driver.yieldToInput(run)
 }

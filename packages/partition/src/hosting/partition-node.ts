@@ -125,7 +125,7 @@ export class PartitionNode {
       ...shared,
       admin: partitionAdmin({ ...shared, settings, tree }),
       rootService: root.ensemble && (() => this.#endpoint.service),
-      hasExpired: (id) => this.#endpoint.service?.hasExpired?.(id) === true,
+      hasExpired: (id) => this.#endpoint.service?.hasExpired(id) === true,
       storedLimits: () => this.root.inspection.storedLimits,
       forgotten: () => this.root.inspection.access.forgotten ?? [],
       requiresAdministrator: settings.requiresAdministrator,

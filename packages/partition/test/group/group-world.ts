@@ -70,7 +70,13 @@ export class GroupWorld extends VirtualEnvironment {
           get wallMs() {
             return 1_700_000_000_000 + clock.nowMs
           },
+          termObserver: undefined,
+          historyObserver: undefined,
+          alignedDelayMs: undefined,
+          isShortOfSpace: false,
           after: (delayMs, run) => this.after(delayMs, run),
+          yieldToInput: (run) => this.after(0, run),
+          runSyncCompletion: (run) => run(),
           requestTurnEnd: () => this.defer(() => endpoint.replica.turnEnded()),
           writeSnapshot() {},
           abortSnapshot() {},

@@ -85,7 +85,7 @@ export class ChangeJournal extends JournalQueries {
     this.#chunkBytes = parts.settings.chunkBytes
     this.#writer = new ChunkWriter(
       parts.settings.referredBytesMin,
-      group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
+      group && ((tree, bytes, start, end) => group.isRecorded(tree, bytes, start, end)),
     )
     this.#writer.deleteRuns.isGroup = group !== undefined
     this.recorder = {
@@ -307,7 +307,7 @@ export class ChangeJournal extends JournalQueries {
     const tree = this.#tree!
     const writer = this.#writer
     const position = this.position
-    const marker = controlChanges && this.parts.group?.markerOf?.(tree, controlChanges)
+    const marker = controlChanges && this.parts.group?.markerOf(tree, controlChanges)
     if (marker !== undefined) writer.addMarker(positionOf(tree), marker)
     const { high, low } = tree.digest
     const hasEntry = writer.hasChanges || high !== position.digestHigh || low !== position.digestLow

@@ -7,7 +7,7 @@ export interface JournalHooks {
    * Whether the change journal records a deletion or a reconfiguration of the node at `bytes[start, end)`. Default true. Like
    * {@link markerOf}, it is also called during a load, and must give the same result on every replica.
    */
-  isRecorded?(tree: Tree, bytes: Uint8Array, start: number, end: number): boolean
+  isRecorded(tree: Tree, bytes: Uint8Array, start: number, end: number): boolean
   /** A short text that the change journal keeps for the partition transaction that has just been applied. */
-  markerOf?(tree: Tree, changes: readonly ControlChange[]): string | undefined
+  markerOf(tree: Tree, changes: readonly ControlChange[]): string | undefined
 }

@@ -61,7 +61,7 @@ export class ColdLeaderHost implements LeaderHost {
   }
 
   revalidationAsked(learner: Learner, session: SessionId, timeoutMs: number): void {
-    if (session === receiptSession && learner.needsOrderedRevalidations !== true)
+    if (session === receiptSession && !learner.needsOrderedRevalidations)
       return this.#host.revalidationAsked(learner, session, timeoutMs)
     this.#queueOf(learner).runInOrder(() =>
       this.#host.revalidationAsked(learner, session, timeoutMs),

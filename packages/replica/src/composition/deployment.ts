@@ -1,4 +1,4 @@
-/** Everything in which a standalone server and a member of an ensemble differ. The rest of the replica is the same for both. */
+/** Everything in which a standalone server and a member of an ensemble differ. The optional members are those that a standalone server lacks. */
 import type { Engine } from '@quorate/consensus/engine/engine'
 import type { Term } from '@quorate/consensus/engine/terms'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -12,7 +12,7 @@ export interface Deployment {
   /** Undefined if the history is in memory only. */
   readonly snapshots: PeriodicSnapshots | undefined
   /** Undefined if the history is in memory only. */
-  readonly repair?: DiskHistory['repair'] | undefined
+  readonly repair: DiskHistory['repair'] | undefined
   /** Whether other servers can replace this one's data. */
   readonly canRepair?: boolean
   /** See `DiskHistory.condemn`. */

@@ -28,22 +28,6 @@ export type HistorySettings = Pick<
 export type DiskStorage = HistorySettings &
   Pick<DiskHistoryOptions, 'disk' | 'backgroundDisk' | 'dataDirectory' | 'logDirectory'>
 
-/** A program may leave these out, but a replica must not. */
-type HistoryHooks = Required<
-  Pick<
-    DiskHistoryOptions,
-    | 'changeJournal'
-    | 'observer'
-    | 'after'
-    | 'applied'
-    | 'reported'
-    | 'report'
-    | 'imageOpening'
-    | 'storeFlushed'
-    | 'pauseLoad'
-  >
->
-
 const codeByReportType: Record<RecoveryReport['type'], LogCode> = {
   tailCut: 'LOG_TAIL_CUT',
   snapshotFailed: 'SNAPSHOT_SKIPPED',
@@ -69,7 +53,7 @@ export function historyOptionsOf(
   storage: DiskStorage,
   terms: TermHost,
   changeJournal: ChangeJournal | undefined,
-): Omit<DiskHistoryOptions, 'membershipWrites' | 'recentCountMax' | 'failed'> & HistoryHooks {
+): Omit<DiskHistoryOptions, 'membershipWrites' | 'recentCountMax' | 'failed'> {
   const { driver, options } = terms
   const progress = new LoadProgressReporter((event) => driver.report(event))
   return {
@@ -101,8 +85,7 @@ export function historyOptionsOf(
     storeFlushed: () => terms.requestTurnEnd(),
     pauseLoad: (load) => {
       progress.sliceLoaded(load.progress, driver.monotonicMs)
-      if (driver.yieldToInput === undefined) driver.after(0, () => load.resume())
-      else driver.yieldToInput(() => load.resume())
+      driver.yieldToInput(() => load.resume())
     },
   }
 }

@@ -80,7 +80,7 @@ export class ReplicaInspection {
   /** See `LeaderTerm.catchUp`; as unsupported as {@link admission}. Any server but a leader calls `reached` at once. */
   catchUp(reached: () => void): void {
     const term = this.#terms.service?.authority.leaderTerm
-    if (term?.catchUp === undefined) reached()
+    if (term === undefined) reached()
     else term.catchUp(reached)
   }
 

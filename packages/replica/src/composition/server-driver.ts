@@ -18,22 +18,22 @@ import type { ReplicaReport } from '../driver-port.ts'
 
 /** Is notified of every step of a replica's history. Bytes are valid during the call. */
 export interface HistoryObserver {
-  /** Whether `applied` is skipped for replayed transactions, which a load must otherwise keep in memory until it ends. Default false. */
-  readonly ignoresReplay?: boolean
+  /** Whether `applied` is skipped for replayed transactions, which a load must otherwise keep in memory until it ends. */
+  readonly ignoresReplay: boolean
   /** A load has just replayed this transaction. The load may still fail, or start again from an earlier checkpoint. */
-  replaying?(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
+  replaying(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
   /** The transaction `bytes[start, end)` was appended to the log. */
   appended(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
   /** The transaction has been delivered, and is about to be applied. */
-  applying?(zxid: Zxid): void
+  applying(zxid: Zxid): void
   /** The transaction was applied to the tree: on delivery or, with `isReplay`, during a load. */
   applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number, isReplay: boolean): void
   /** An fsync of the log begins. */
-  syncing?(): void
+  syncing(): void
   /** The log is durable up to this transaction. */
   synced(zxid: Zxid): void
   /** The transactions after this one were removed from the log. None had been applied, so the tree stays. */
-  tailTruncated?(zxid: Zxid): void
+  tailTruncated(zxid: Zxid): void
   /**
    * The tree is a new one: loaded at startup (`recovered`) or after a truncation, received from a leader and made durable
    * (`replaced`), or loaded or received by a member whose disk is full (`held`).
@@ -49,21 +49,21 @@ export interface TermObserver {
 
 /** What every replica needs of its driver. */
 export interface ServerDriver<Code extends string = string> {
-  readonly termObserver?: TermObserver | undefined
-  readonly historyObserver?: HistoryObserver | undefined
+  readonly termObserver: TermObserver | undefined
+  readonly historyObserver: HistoryObserver | undefined
   /** Whole milliseconds on a clock that is not tied to the time of day. */
   readonly monotonicMs: number
   /** Milliseconds since 1970. */
   readonly wallMs: number
   /** Calls `run` after `delayMs`, and after all input that has arrived by then. */
   after(delayMs: number, run: () => void): Appointment
-  readonly alignedDelayMs?: Clock['alignedDelayMs']
-  /** Calls `run` once pending input has been handled. A load pauses this way between slices. Default: `after(0, run)`. */
-  yieldToInput?(run: () => void): void
-  /** Whether heavy writers should wait while disk space is being freed. It is read at the end of each turn. Default false. */
-  readonly isShortOfSpace?: boolean
-  /** Runs the completion of a standalone server's fsync as a separate event, with a fresh clock reading. Default: calls it directly. */
-  runSyncCompletion?(run: () => void): void
+  readonly alignedDelayMs: Clock['alignedDelayMs']
+  /** Calls `run` once pending input has been handled. A load pauses this way between slices. */
+  yieldToInput(run: () => void): void
+  /** Whether heavy writers should wait while disk space is being freed. It is read at the end of each turn. */
+  readonly isShortOfSpace: boolean
+  /** Runs the completion of a standalone server's fsync as a separate event, with a fresh clock reading. */
+  runSyncCompletion(run: () => void): void
   /** Asks for one call of `ServerReplica.turnEnded` after all available input has been handled. */
   requestTurnEnd(): void
   /** Writes the image to a snapshot file in slices, then calls `ended`. At most one snapshot is written at a time. */
@@ -77,7 +77,7 @@ export interface ServerDriver<Code extends string = string> {
 
 /** A class, because an object literal with a getter would be slow to read. */
 export class DriverClock implements Clock {
-  readonly alignedDelayMs?: Clock['alignedDelayMs']
+  readonly alignedDelayMs: Clock['alignedDelayMs']
   readonly #driver: Pick<ServerDriver, 'after' | 'monotonicMs'>
 
   constructor(driver: Pick<ServerDriver, 'after' | 'monotonicMs' | 'alignedDelayMs'>) {

@@ -111,7 +111,7 @@ export class ServerReplica {
 
   /** See `Engine.isApache`. */
   isApacheMember(serverId: number): boolean {
-    return this.#engine?.isApache?.(serverId) === true
+    return this.#engine?.isApache(serverId) === true
   }
 
   /** Whether clients may connect. */
@@ -192,12 +192,12 @@ export class ServerReplica {
   /** See {@link Engine.offerMembership}. */
   offerMembership(membership: Membership): void {
     if (!this.#isStopped && this.#condemning === undefined)
-      this.#engine?.offerMembership?.(membership)
+      this.#engine?.offerMembership(membership)
   }
 
   /** Undefined unless the tree is kept in a store, and that store is open. */
   storeStatus(): StoreStatus | undefined {
-    return this.#deployment.history.storeStatus?.()
+    return this.#deployment.history.storeStatus()
   }
 
   /** See {@link Engine.transferLeadership}. */
@@ -225,17 +225,17 @@ export class ServerReplica {
    * @returns false unless this server expires the session: the leader does for a global one, and its own server for a local one
    */
   endSession(id: SessionId): boolean {
-    return this.terms.service?.authority.endSession?.(id) ?? false
+    return this.terms.service?.authority.endSession(id) ?? false
   }
 
   /** See {@link Engine.keepAlive}. */
   keepAlive(): void {
-    this.#engine?.keepAlive?.()
+    this.#engine?.keepAlive()
   }
 
   /** See {@link Engine.giveWay}. */
   giveWay(): void {
-    this.#engine?.giveWay?.()
+    this.#engine?.giveWay()
   }
 
   /**
@@ -380,7 +380,7 @@ export class ServerReplica {
     this.terms.entered()
     this.terms.service?.ticked()
     this.#deployment.ticked?.(this.#engine)
-    this.#deployment.history.ticked?.()
+    this.#deployment.history.ticked()
     this.terms.changePeers.ticked()
     this.unsaved.review()
     this.terms.digests?.releaseSnapshots()
@@ -392,6 +392,6 @@ export class ServerReplica {
   }
 
   #maintainStore(): void {
-    this.#deployment.history.maintainStore?.(this.terms.isInTerm)
+    this.#deployment.history.maintainStore(this.terms.isInTerm)
   }
 }

@@ -127,9 +127,7 @@ export class StandaloneDeployment implements Deployment {
     }
     this.#isSyncing = true
     this.#delay?.syncStarted()
-    this.history.sync(() =>
-      driver.runSyncCompletion === undefined ? complete() : driver.runSyncCompletion(complete),
-    )
+    this.history.sync(() => driver.runSyncCompletion(complete))
   }
 
   #checkDrained(): void {

@@ -14,10 +14,10 @@ import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { Auditor } from '../audit/auditor.ts'
 
 export interface TermHooks {
-  readonly auditor?: Auditor | undefined
+  readonly auditor: Auditor | undefined
   /** Called before each event. */
   entered(): void
-  applying?(proposal: Proposal): void
+  applying(proposal: Proposal): void
   /** The transaction has been applied. */
   applied(proposal: Proposal): void
   /** A learner asks the leader to resume a session. */
@@ -35,7 +35,7 @@ class HookedHost<Host extends LeaderHost | LearnerHost> {
 
   deliver(proposal: Proposal): void {
     this.hooks.entered()
-    this.hooks.applying?.(proposal)
+    this.hooks.applying(proposal)
     const { auditor } = this.hooks
     if (auditor === undefined) this.host.deliver(proposal)
     else auditor.deliver(proposal, this.host)

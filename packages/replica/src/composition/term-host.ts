@@ -18,7 +18,6 @@ import type {
 import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import type { ApachePresence } from '@quorate/consensus/engine/engine'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { Complete } from '@quorate/protocol/complete'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { Tree } from '@quorate/tree/tree'
 import { ClientService, type ServicePorts } from '../client-service.ts'
@@ -60,9 +59,7 @@ export interface TermHostParts {
   readonly unsaved: UnsavedMembers
 }
 
-export class TermHost
-  implements Complete<ConsensusHost>, Complete<TermHooks>, Complete<ServicePorts>
-{
+export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly options: ReplicaOptions
   readonly driver: ServerDriver<LogCode>
   readonly deployment: Deployment
@@ -272,8 +269,8 @@ export class TermHost
     if (admission === undefined) return
     const isBehind =
       this.#term !== undefined &&
-      (this.tree.storage?.isFlushDue === true || this.driver.isShortOfSpace === true)
-    const isBacklogged = this.#term?.shareBacklog?.(isBehind) === true || isBehind
+      (this.tree.storage?.isFlushDue === true || this.driver.isShortOfSpace)
+    const isBacklogged = this.#term?.shareBacklog(isBehind) === true || isBehind
     const hasChanged = isBehind !== this.#isBehind || isBacklogged !== admission.isStoreBehind
     this.#isBehind = isBehind
     admission.isStoreBehind = isBacklogged
@@ -398,7 +395,7 @@ export class TermHost
   }
 
   applying({ zxid }: Proposal): void {
-    this.driver.historyObserver?.applying?.(zxid)
+    this.driver.historyObserver?.applying(zxid)
   }
 
   applied(proposal: Proposal): void {
@@ -460,7 +457,6 @@ export class TermHost
 
   get #canHold(): boolean {
     const { holdsConnections, group } = this.options
-    if (group !== undefined && group.serviceHeld === undefined) return false
     return holdsConnections !== false && !this.deployment.isStandalone
   }
 
@@ -469,7 +465,7 @@ export class TermHost
     this.entered()
     this.#endAuthority()
     this.#isGroupHeld = this.#groupService !== undefined
-    this.options.group?.serviceHeld?.(contactMs)
+    this.options.group?.serviceHeld(contactMs)
     this.#service!.suspend(contactMs)
     // See `unlogged-moves.ts`.
     if (wasLeaderApache) this.#service!.hold.releaseAll('leader')
@@ -477,7 +473,7 @@ export class TermHost
 
   #resumeGroup(): void {
     this.#isGroupHeld = false
-    this.options.group!.serviceResumed?.()
+    this.options.group!.serviceResumed()
     this.#groupService!.resumed()
   }
 

@@ -29,10 +29,10 @@ import type { WithheldEvents } from '../watches/withheld-events.ts'
 export interface ConnectionHost {
   readonly front: FrontHost
   readonly nowMs: number
-  readonly changeJournal?: ChangeJournal | undefined
+  readonly changeJournal: ChangeJournal | undefined
   mayRead(aclId: number, identities: readonly Identity[]): boolean
   newWithheldEvents(): WithheldEvents
-  eventHeld?(connection: ClientConnection): void
+  eventHeld(connection: ClientConnection): void
 }
 
 export class ClientConnection extends FrontConnection implements Watcher {
@@ -221,8 +221,8 @@ export class ClientConnection extends FrontConnection implements Watcher {
     start: number,
     end: number,
   ): void {
-    if (this.gate?.admitsEvent(this.admitted, event.type, bytes, start, end) === false)
-      return this.#host.eventHeld?.(this)
+    if (!this.gate.admitsEvent(this.admitted, event.type, bytes, start, end))
+      return this.#host.eventHeld(this)
     // The last reply may have been large, and thousands of watchers may get this event.
     this.output(0)
     const out = this.beginReply(Xid.notification, event.zxid, ErrorCode.Ok)

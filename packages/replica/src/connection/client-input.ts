@@ -176,7 +176,7 @@ export class ClientInput {
 
   #throttleUntilRoom(connection: ClientConnection): void {
     connection.flow.throttle()
-    connection.lane!.awaitRoom!(() => {
+    connection.lane!.awaitRoom(() => {
       this.#unthrottle(connection)
       this.waitEnded(connection)
     })
@@ -214,7 +214,7 @@ export class ClientInput {
     if (parkedRequest === undefined || isBacklogged || isHeld) return false
     if (!this.#router.isWaitOver(connection)) return false
     if (!this.#lacksRoom(connection, parkedRequest, 0, parkedRequest.length)) return true
-    connection.lane!.awaitRoom!(this.considerParked.bind(this, connection))
+    connection.lane!.awaitRoom(this.considerParked.bind(this, connection))
     return false
   }
 }

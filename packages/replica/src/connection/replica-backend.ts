@@ -32,7 +32,7 @@ export function backendOf(
   service: Service,
   options: ReplicaOptions,
   after: (delayMs: number, run: () => void) => void,
-): Required<Backend<ClientConnection>> {
+): Backend<ClientConnection> {
   const { watches } = service.tree
   const estimates = new ReadEstimates(service.tree)
   // The session of a held connection still belongs to the tracker of an earlier term.
@@ -64,7 +64,7 @@ export function backendOf(
     drop: (connection, code, reason) => service.drop(connection, code, reason),
     touch(connection) {
       touch(connection)
-      return service.authority.confirmsTouches === true && !connection.session!.isLocal
+      return service.authority.confirmsTouches && !connection.session!.isLocal
     },
     isInTerm: ({ flow }) => !flow.isHeld,
     // The answer arrives during an event of the engine, in which no input may be processed.

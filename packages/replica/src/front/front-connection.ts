@@ -28,7 +28,7 @@ import type { ReplyBuffers } from './reply-buffers.ts'
 import type { RequestTracer } from './request-tracer.ts'
 import { ConnectionLease, type ConnectionLeases } from '../sessions/connection-leases.ts'
 import { type SharedBody, UnreadBodies } from './shared-replies.ts'
-import { thresholdDefaults, type Thresholds } from './thresholds.ts'
+import type { Thresholds } from './thresholds.ts'
 
 /** What a connection needs of its front end. */
 export interface FrontHost {
@@ -36,11 +36,11 @@ export interface FrontHost {
   readonly juteMaxBuffer: number
   readonly nowMs: number
   /** Whether many connections have unflushed output. */
-  readonly isCrowded?: boolean
-  readonly thresholds?: Thresholds
-  readonly gate?: AccessGate
+  readonly isCrowded: boolean
+  readonly thresholds: Thresholds
+  readonly gate: AccessGate
   readonly tracer?: RequestTracer | undefined
-  readonly leases?: ConnectionLeases<FrontConnection>
+  readonly leases: ConnectionLeases<FrontConnection>
   /** The connection has output, which must be flushed before the event-loop iteration ends. */
   outputAppeared(connection: FrontConnection): void
   replyEnded(lengthBytes: number): void
@@ -113,7 +113,7 @@ export abstract class FrontConnection implements ConnectionView {
   constructor(link: ClientLink, host: FrontHost) {
     this.link = link
     this.#host = host
-    this.#thresholds = host.thresholds ?? thresholdDefaults
+    this.#thresholds = host.thresholds
     this.splitter = new FrameSplitter(host.juteMaxBuffer, host.buffers)
     this.establishedAtMs = this.receivedAtMs = host.nowMs
     this.#out = new JuteWriter(0, host.buffers)
@@ -174,13 +174,13 @@ export abstract class FrontConnection implements ConnectionView {
   }
 
   /** It is for Quorate's own use. */
-  get gate(): AccessGate | undefined {
+  get gate(): AccessGate {
     return this.#host.gate
   }
 
   /** Whether the grants let the client read the node. It is for Quorate's own use. */
   isGranted(path: string | Uint8Array): boolean {
-    return this.gate?.mayRead(this.admitted, path) !== false
+    return this.gate.mayRead(this.admitted, path)
   }
 
   resetStats(): void {
@@ -252,7 +252,7 @@ export abstract class FrontConnection implements ConnectionView {
   }
 
   endReply(): void {
-    this.#host.tracer?.replied?.(this.#out.bytes, this.#replyStart + 4, this.#out.position)
+    this.#host.tracer?.replied(this.#out.bytes, this.#replyStart + 4, this.#out.position)
     this.adaptErrors()
     if (this.#ending !== undefined) return this.#sendShared(this.#ending.body, this.#ending.length)
     this.endFrame()
@@ -285,7 +285,7 @@ export abstract class FrontConnection implements ConnectionView {
   flushIfLong(): void {
     const { position } = this.#out
     if (position <= this.#thresholds.crowdedBytesMax) return
-    if (position > this.#thresholds.gatheredBytesMax || this.#host.isCrowded === true)
+    if (position > this.#thresholds.gatheredBytesMax || this.#host.isCrowded)
       this.#host.outputGrew(this)
   }
 
@@ -343,9 +343,7 @@ export abstract class FrontConnection implements ConnectionView {
     }
     this.#lastFlushBytes = out.position
     this.#flushedBytes += out.position
-    const isGone =
-      this.#host.leases?.write(this, out.bytes, out.position) ??
-      this.link.write(out.bytes, 0, out.position)
+    const isGone = this.#host.leases.write(this, out.bytes, out.position)
     if (isGone) this.#host.buffers.give(out.bytes)
     out.bytes = noBytes
     out.clear()

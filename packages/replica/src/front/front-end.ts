@@ -69,9 +69,7 @@ export interface Backend<Connection>
   holdOverflowed(connection: Connection): void
 }
 
-export class FrontEnd<Connection extends FrontConnection> implements Required<
-  Omit<FrontHost, 'tracer'>
-> {
+export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   readonly admission: Admission
   readonly gate: AccessGate
   readonly leases: ConnectionLeases<Connection>

@@ -22,7 +22,7 @@ export interface RequestTracer {
   /** Whether {@link answered} needs a read that was not slow. */
   samplesRead(client: TracedClient, xid: number): boolean
   /** The reply `bytes[start, end)`, without its length, has been written. It may lack the end of a long body. */
-  replied?(bytes: Uint8Array, start: number, end: number): void
+  replied(bytes: Uint8Array, start: number, end: number): void
   /** @param slowMs the latency of a slow request, and otherwise 0 */
   answered(client: TracedClient, request: TracedRequest, lastZxid: Zxid, slowMs: number): void
   /** The client's replies have been passed to its socket. */

@@ -18,12 +18,11 @@ export interface GroupMode extends JournalHooks {
   /**
    * The term has ended, and the replica is about to hold its connections. Commands in flight never complete, and barriers wait for the
    * next term. Until {@link serviceResumed}, the tree may hold uncommitted transactions, and the service must not be given new work.
-   * Without this method, the service ends with each term.
    * @param contactMs when this server last heard from its leader or, as the leader, from a quorum, on the monotonic clock
    */
-  serviceHeld?(contactMs: number): void
+  serviceHeld(contactMs: number): void
   /** A new term has started, and each held connection has been resumed or released. */
-  serviceResumed?(): void
+  serviceResumed(): void
   /** Called before the service closes its connections. Commands and barriers in flight never complete. */
   serviceEnded(): void
   /** A transaction has been applied and answered. While the service is held, it may not be committed. */

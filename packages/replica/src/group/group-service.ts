@@ -25,7 +25,7 @@ export interface MemberChange {
 export interface GroupService {
   readonly tree: Tree
   /** Undefined if the replica keeps no change journal. */
-  readonly changes?: ChangeService | undefined
+  readonly changes: ChangeService | undefined
   /**
    * Opens a connection that starts with its session.
    * @returns undefined in the root group if the session has ended or has another open connection here
@@ -38,17 +38,17 @@ export interface GroupService {
   /** Calls `done`, perhaps at once, when this replica has applied everything that was committed before this call. */
   barrier(done: () => void): void
   /** In the root group: whether the session has a connection here that is not held. */
-  serves?(id: SessionId): boolean
+  serves(id: SessionId): boolean
   /** Whether this server has decided to expire a connected session. Its end may not be committed yet. */
-  hasExpired?(id: SessionId): boolean
+  hasExpired(id: SessionId): boolean
   /** Records activity of a session that it serves. */
-  touch?(id: SessionId): void
+  touch(id: SessionId): void
   /** See `Authority.confirmTouches`. Only for a member of an ensemble that serves a session. */
-  confirmTouches?(confirmed: (graceMs: number) => void): void
+  confirmTouches(confirmed: (graceMs: number) => void): void
   /** See `ReplicaHistory.openImage`. */
   openImage(ready: (image: SnapshotImage) => void): Appointment
   /** Keeps periodic snapshots from beginning, or lets them again. It is unsupported, and may change in any release. */
-  deferSnapshots?(isDeferred: boolean): void
+  deferSnapshots(isDeferred: boolean): void
   /** Writes the buffered replies and events of all connections that are not held to their links. */
   flush(): void
 }

@@ -9,9 +9,9 @@ export interface LanePort {
   /** Ok, or the error with which every request except a ping is refused for now. */
   readonly refusal: number
   /** Whether so much output is waiting for the gateway that heavy reads must wait. */
-  readonly isCongested?: boolean
+  readonly isCongested: boolean
   /** Calls `retry` once, when the lane may have room again. It replaces an earlier `retry` that is still waiting. */
-  awaitRoom?(retry: () => void): void
+  awaitRoom(retry: () => void): void
   /**
    * Decides whether this group may serve a read.
    * @param reader positioned at the request's record, and not advanced
@@ -26,5 +26,5 @@ export interface LanePort {
   writeFailed(err: number): void
   identified(identities: readonly Identity[]): void
   /** The connection cannot be kept through a leader change, and is closed next. */
-  released?(reason: ReleaseReason): void
+  released(reason: ReleaseReason): void
 }

@@ -44,7 +44,7 @@ export function controlSession(unusedId: SessionId): Session {
   return new Session((unusedId ^ controlIdBit) as SessionId, 0)
 }
 
-export class ReplicaGroupService implements Required<GroupService> {
+export class ReplicaGroupService implements GroupService {
   readonly tree: Tree
   readonly changes: ChangeService | undefined
   readonly #parts: GroupServiceParts

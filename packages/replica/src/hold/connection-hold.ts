@@ -176,7 +176,7 @@ export class ConnectionHold {
     const { authority } = host
     for (const [connection, held] of this.#held) {
       if (held.epochZxid < authority.epochZxid) this.#resume(connection, held)
-      else if (held.epochZxid > authority.epochZxid || authority.fencesEarlierLinks !== true)
+      else if (held.epochZxid > authority.epochZxid || !authority.fencesEarlierLinks)
         this.release(connection, 'leader')
     }
     const waiting = [...this.#held.keys()].find((connection) => !this.#loads.has(connection))
@@ -243,7 +243,7 @@ export class ConnectionHold {
     connection.flow.hold()
     this.#held.set(connection, {
       epochZxid: authority.epochZxid,
-      mayMissRefusal: authority.mayHaveMaster === true,
+      mayMissRefusal: authority.mayHaveMaster,
       writes: new Queue(),
       barriers: [],
       whenCommitted: [],

@@ -64,8 +64,8 @@ export class KeeperApi {
   writeError(type: number, reader: JuteReader, capabilities = 0): number {
     const { authority } = this.#parts.host
     const isLong = type === OpCode.multi && reader.remaining > this.#parts.options.juteMaxBuffer
-    if (isLong && authority.lacksLongMultis === true) return ErrorCode.BadArguments
-    const isKnownToLeader = authority.lacksKeeperWrites !== true
+    if (isLong && authority.lacksLongMultis) return ErrorCode.BadArguments
+    const isKnownToLeader = !authority.lacksKeeperWrites
     if (this.#isOn && isKnownToLeader) return ErrorCode.Ok
     if (!this.#includes(type, reader, isKeeperWrite)) return ErrorCode.Ok
     if (!this.#isOn && this.#includes(type, reader, (it) => needsKeeperApi(it, capabilities)))

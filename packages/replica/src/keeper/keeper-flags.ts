@@ -22,7 +22,7 @@ export function keeperApiVersion(flags: KeeperFlags): string {
 
 export function keeperFlags({ options, tree, authority }: KeeperFlagSources): KeeperFlags {
   // Such a leader may also be too old for the creates that ZooKeeper has, or answer them without a Stat in a multi.
-  const writes = authority.lacksKeeperWrites !== true
+  const writes = !authority.lacksKeeperWrites
   // A subtree may span groups, and a gateway follows only one watch per request.
   const isWhole = options.group === undefined
   // A stored tree loads the nodes of a multiRead without blocking, but not those of a scan.

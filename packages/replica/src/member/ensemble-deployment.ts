@@ -8,7 +8,6 @@ import { membershipInNode } from '@quorate/consensus/quorum/parse-membership'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
-import type { Complete } from '@quorate/protocol/complete'
 import type { Deployment } from '../composition/deployment.ts'
 import { changeJournalOf, type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
 import { DriverClock, type PeerDriver, type ServerDriver } from '../composition/server-driver.ts'
@@ -41,17 +40,10 @@ export interface EnsembleParts {
   ) => Engine
 }
 
-type MemberOption =
-  | 'keepsEpochFiles'
-  | 'consensus'
-  | 'awaitsLostState'
-  | 'keepsCommitted'
-  | 'commitsSessions'
-
 /** A server looks for a leader at least this long before it serves read-only clients, however short its tick. */
 const readOnlyDelayMsMin = 2_000
 
-export class EnsembleDeployment implements Complete<Deployment> {
+export class EnsembleDeployment implements Deployment {
   readonly isStandalone = false
   readonly history: MemberHistory
   readonly snapshots: PeriodicSnapshots | undefined
@@ -68,7 +60,7 @@ export class EnsembleDeployment implements Complete<Deployment> {
     this.#parts = parts
     this.#survey = new DamageSurvey(terms, parts.peers.memberships)
     this.#isDiskless = isDiskless
-    const options: DiskHistoryOptions & Required<Pick<DiskHistoryOptions, MemberOption>> = {
+    const options: DiskHistoryOptions = {
       ...historyOptionsOf(storage, terms, changeJournalOf(storage, terms, { isDiskless })),
       membershipWrites: parts.peers.membershipWrites,
       recentCountMax: parts.engine.commitLogCount,
@@ -113,19 +105,23 @@ export class EnsembleDeployment implements Complete<Deployment> {
     const { options } = this.#terms
     const driver: ServerDriver = this.#terms.driver
     const create: EnsembleParts['createEngine'] = this.#parts.createEngine ?? createEngine
-    return create(consensus, { ...engine, isDiskless: this.#isDiskless }, {
-      clock: new DriverClock(driver),
-      log: history,
-      snapshots: this.#terms.digests?.guard(history) ?? history,
-      hardState: history,
-      memberships: peers.memberships,
-      host: this.#terms,
-      isWellFormed: isWellFormedTxn,
-      dial: (port, serverId, listener, addresses) =>
-        peers.dial(port, serverId, listener, addresses),
-      report: (report) => driver.report(report),
-      random: options.random,
-    } satisfies Required<EnginePorts>)
+    return create(
+      consensus,
+      { ...engine, isDiskless: this.#isDiskless },
+      {
+        clock: new DriverClock(driver),
+        log: history,
+        snapshots: this.#terms.digests?.guard(history) ?? history,
+        hardState: history,
+        memberships: peers.memberships,
+        host: this.#terms,
+        isWellFormed: isWellFormedTxn,
+        dial: (port, serverId, listener, addresses) =>
+          peers.dial(port, serverId, listener, addresses),
+        report: (report) => driver.report(report),
+        random: options.random,
+      },
+    )
   }
 
   /**
@@ -162,9 +158,9 @@ export class EnsembleDeployment implements Complete<Deployment> {
     const delayMs = Math.max(readOnlyDelayMsMin, options.tickTimeMs)
     if (service !== undefined || monotonicMs - this.#lookingSinceMs < delayMs) return
     // Do not serve yet if the engine may still change or reload the tree.
-    if (engine.isSettling || this.history.needsSnapshot === true) return
+    if (engine.isSettling || this.history.needsSnapshot) return
     // Clients may have seen the end of the log on other servers.
-    engine.applyLog?.()
+    engine.applyLog()
     assertInvariant(this.repair?.damage === undefined, 'a damaged member serves no reads')
     this.#terms.serve((parts) => new ReadOnlyAuthority(parts))
   }

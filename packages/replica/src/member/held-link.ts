@@ -11,10 +11,8 @@ const heldBytesMax = 16 * 1_048_576
 
 type Driver = Pick<PeerDriver, 'membershipWrites'> & Pick<ServerDriver<LogCode>, 'report'>
 
-/** The handshake is over, and all output is copied. */
-type Unneeded = 'certificateName' | 'writeShared'
-
-export class HeldLink implements Required<Omit<ClientLink, Unneeded>> {
+/** It has no `certificateName`, because the handshake is over, and no `writeShared`, because all output is copied. */
+export class HeldLink implements ClientLink {
   readonly remoteAddress: string
   readonly remotePort: number
   readonly isAgent: boolean | undefined

@@ -80,10 +80,8 @@ export interface WatchesView {
    * Data watches only, as in Apache ZooKeeper's `wchc` and `wchp`. Iterate once. The entries are produced lazily, because there may be
    * millions. A watch that is set or removed during the iteration may or may not appear.
    */
-  readonly pathsBySessionId: Iterable<readonly [SessionId, readonly string[]]>
+  readonly pathsBySessionId: Iterable<readonly [SessionId, Iterable<string>]>
   readonly sessionIdsByPath: Iterable<readonly [string, readonly SessionId[]]>
-  /** Like `pathsBySessionId`, but a session's paths are produced lazily too. */
-  readonly lazyPathsBySessionId?: Iterable<readonly [SessionId, Iterable<string>]>
   /** Does a slice of the work that reading the counts would do at once after connections have closed. Returns whether more remains. */
-  sweep?(): boolean
+  sweep(): boolean
 }

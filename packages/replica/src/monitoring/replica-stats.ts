@@ -129,7 +129,6 @@ export class ReplicaStats {
         return watches.dataWatchCounts().watchCount
       },
       sweep: () => watches.sweep(),
-      lazyPathsBySessionId: lazyPathsBySessionId(watches),
       pathsBySessionId: pathsBySessionId(watches),
       sessionIdsByPath: sessionIdsByPath(watches),
     }
@@ -137,13 +136,6 @@ export class ReplicaStats {
 }
 
 function* pathsBySessionId(watches: WatchTable): WatchesView['pathsBySessionId'] {
-  for (const [watcher, paths] of watches.dataPathsByWatcher())
-    yield [sessionIdOf(watcher), paths.map((path) => utf8Decode(path))]
-}
-
-function* lazyPathsBySessionId(
-  watches: WatchTable,
-): NonNullable<WatchesView['lazyPathsBySessionId']> {
   function* pathsOf(watcher: Watcher): Iterable<string> {
     for (const path of watches.dataPathsOf(watcher)) yield utf8Decode(path)
   }

@@ -48,15 +48,15 @@ export interface DiskHistoryOptions extends LoadPacing {
    */
   abortSnapshot(): void
   /** Called right after the engine has applied a transaction outside a term. */
-  applied?(proposal: Proposal): void
+  applied(proposal: Proposal): void
   /** Recovery found a problem that it was able to handle. */
-  reported?(report: RecoveryReport): void
+  reported(report: RecoveryReport): void
   /** Receives the events of a store or a transfer for the server's log. */
-  report?(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport<LogCode>): void
   /** Called before a snapshot of the tree is opened. The owner must now apply every transaction that the engine has delivered. */
-  imageOpening?(): void
+  imageOpening(): void
   /** A write to the store has ended. The owner should call `DiskHistory.maintainStore` soon. */
-  storeFlushed?(): void
+  storeFlushed(): void
   /** A checkpoint of the store is complete, so older files may have become needless. */
   checkpointSaved?(): void
   /** Returns the description of damage that a start has found, with any likely cause that only the owner knows. */

@@ -30,7 +30,6 @@ import { truncateLogTail } from '@quorate/log/txn-log/truncate-log'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { Complete } from '@quorate/protocol/complete'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { Tree } from '@quorate/tree/tree'
@@ -56,7 +55,7 @@ import type { StoreStatus } from './stored/store-options.ts'
 import { StoredTreeManager } from './stored/stored-tree-manager.ts'
 import { type HistoryLoad, isTruncationImpossible, type TreeManager } from './tree-manager.ts'
 
-export class DiskHistory implements Complete<MemberHistory>, Complete<SnapshotSource> {
+export class DiskHistory implements MemberHistory, SnapshotSource {
   readonly changeJournal: ChangeJournal | undefined
   /** It is unsupported, and may change in any release. */
   readonly upkeep: FileUpkeep
@@ -67,7 +66,7 @@ export class DiskHistory implements Complete<MemberHistory>, Complete<SnapshotSo
   readonly #installer: HistoryInstaller
   readonly #log: HistoryLog
   readonly #manager: TreeManager
-  readonly #images = new HistoryImageGate(() => this.#options.imageOpening?.())
+  readonly #images = new HistoryImageGate(() => this.#options.imageOpening())
   /** An empty placeholder that is used during a load, because memory may not suffice for two full trees. */
   readonly #noTree: Tree
   #tree: Tree
@@ -243,7 +242,7 @@ export class DiskHistory implements Complete<MemberHistory>, Complete<SnapshotSo
     if (isSimulated()) assertInvariant(this.#tree !== this.#noTree, 'only a loaded tree changes')
     this.#tree.apply(bytes, 0, bytes.length)
     this.#options.observer?.applied(zxid, bytes, 0, bytes.length, false)
-    this.#options.applied?.(proposal)
+    this.#options.applied(proposal)
     this.maintainStore(false)
   }
 

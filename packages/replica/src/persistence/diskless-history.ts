@@ -6,7 +6,11 @@
  * 2. The state in memory is not durable and must never be reported as durable. The server neither votes nor counts towards a quorum.
  * 3. The history cannot be truncated, because it keeps nothing to rebuild the tree from. The server asks the leader for a snapshot instead.
  */
-import type { ProposalReader, StateReceiver } from '@quorate/consensus/engine/engine-ports'
+import type {
+  OlderLog,
+  ProposalReader,
+  StateReceiver,
+} from '@quorate/consensus/engine/engine-ports'
 import type { HardState } from '@quorate/consensus/engine/hard-state'
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import type { Proposal } from '@quorate/consensus/engine/terms'
@@ -35,6 +39,10 @@ import { SpoolInMemory } from './spool-in-memory.ts'
 export class DisklessHistory implements MemberHistory {
   currentEpoch = 0
   acceptedEpoch = 0
+  /** This server has no vote to lose, and keeps its tree in memory. */
+  readonly needsSnapshot = false
+  readonly acceptsStoreFiles = false
+  readonly peersWithData: undefined = undefined
   readonly changeJournal: ChangeJournal | undefined
   readonly #options: DiskHistoryOptions
   readonly #loads: HistoryLoadPacer
@@ -98,7 +106,7 @@ export class DisklessHistory implements MemberHistory {
     const options = { ...this.#options, ...this.#loads.pacing(), target: loader, settlesLog: false }
     recover({ ...options, expectedZxids }, (error, recovery) => {
       if (recovery === undefined) return this.#fail(error ?? new Error('recovery returned no data'))
-      for (const report of recovery.reports) this.#options.reported?.(report)
+      for (const report of recovery.reports) this.#options.reported(report)
       for (const { zxid, bytes } of loader.replayed)
         observer?.applied(zxid, bytes, 0, bytes.length, true)
       this.#adopt(loader.tree, recovery.lastZxid, loader.recent)
@@ -126,7 +134,7 @@ export class DisklessHistory implements MemberHistory {
     if (isSimulated()) assertInvariant(zxid <= this.#lastZxid, 'only appended entries are applied')
     this.#tree.apply(bytes, 0, bytes.length)
     this.#options.observer?.applied(zxid, bytes, 0, bytes.length, false)
-    this.#options.applied?.(proposal)
+    this.#options.applied(proposal)
   }
 
   /** Keeps the epoch in memory only. This is safe because an epoch that only an observer accepts is not a promise to anyone. */
@@ -137,6 +145,16 @@ export class DisklessHistory implements MemberHistory {
 
   writeHardState(): void {
     assertInvariant(false, 'a server without a disk promises nothing')
+  }
+
+  setPeersWithData(): void {}
+
+  prepareVote(_vote: HardState, done?: () => void): void {
+    done?.()
+  }
+
+  isPrepared(): boolean {
+    return false
   }
 
   truncate(zxid: Zxid, done: (isDone: boolean) => void): void {
@@ -167,6 +185,14 @@ export class DisklessHistory implements MemberHistory {
     return { cancel() {} }
   }
 
+  openFileImage(): undefined {
+    return undefined
+  }
+
+  surveyAfter(_after: Zxid, ready: (log: OlderLog) => void): void {
+    ready(this)
+  }
+
   readAfter(): ProposalReader | undefined {
     return undefined
   }
@@ -174,6 +200,12 @@ export class DisklessHistory implements MemberHistory {
   sizesAfter(): { readonly snapshotBytes: number; readonly logBytes: number } {
     return { snapshotBytes: 0, logBytes: 0 }
   }
+
+  storeStatus(): undefined {
+    return undefined
+  }
+
+  maintainStore(): void {}
 
   ticked(): void {
     this.changeJournal?.ticked()

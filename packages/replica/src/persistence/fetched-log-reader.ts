@@ -37,7 +37,7 @@ export function surveyHistoryLog(
   whenRead(options.disk, survey, done)
 }
 
-export class FetchedLogReader implements Required<ProposalReader> {
+export class FetchedLogReader implements ProposalReader {
   zxid: Zxid
   bytes: Uint8Array = new Uint8Array(0)
   start = 0

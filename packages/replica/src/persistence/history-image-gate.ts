@@ -76,7 +76,7 @@ export class HistoryImageGate {
   }
 }
 
-class OpenImage implements GatedImage, Required<Omit<StateImage, 'waitsForDisk'>> {
+class OpenImage implements GatedImage, StateImage {
   readonly #tree: Tree
   readonly #waiting: ReadonlySet<unknown>
   readonly #image: SnapshotImage

@@ -150,7 +150,7 @@ export class HistoryLog {
     this.#durableZxid = lastZxid
     this.#places.truncate(lastZxid)
     this.reopen()
-    this.#options.observer?.tailTruncated?.(lastZxid)
+    this.#options.observer?.tailTruncated(lastZxid)
   }
 
   /** After a failure: nothing more is written or called. */
@@ -198,7 +198,7 @@ export class HistoryLog {
     const upTo = this.#lastZxid
     this.#syncWaiters = []
     this.#isSyncing = true
-    this.#options.observer?.syncing?.()
+    this.#options.observer?.syncing()
     this.#log.sync((error) => {
       this.#isSyncing = false
       if (this.#hasFailed) return this.#leave()

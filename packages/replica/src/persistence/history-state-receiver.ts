@@ -53,7 +53,7 @@ export class HistoryStateReceiver implements StateReceiver {
       this.#reportedBytes = receivedBytes
       const message = `Received ${Math.floor(receivedBytes / 1_048_576)} MiB of a snapshot.`
       const fields = { receivedBytes }
-      this.#log.report?.({ level: 'info', code: 'SNAPSHOT_RECEIVING', message, fields })
+      this.#log.report({ level: 'info', code: 'SNAPSHOT_RECEIVING', message, fields })
     }
     if (this.#reception === undefined) {
       if (start === end) return -1

@@ -20,16 +20,16 @@ export interface ReplicaHistory {
   /** What the last load had to replay. */
   readonly replayed?: Replayed
   /** Undefined unless a store is open. */
-  storeStatus?(): StoreStatus | undefined
+  storeStatus(): StoreStatus | undefined
   /**
    * Evicts nodes of a stored tree, which invalidates all node handles, and starts a flush or a checkpoint if needed.
    * @param isCommitted whether every transaction in the tree is known to be committed
    */
-  maintainStore?(isCommitted: boolean): void
+  maintainStore(isCommitted: boolean): void
   /** Calls `ready` at once if no other image is open, and otherwise when the earlier callers have closed theirs. */
   openImage(ready: (image: SnapshotImage) => void): Appointment
   /** Called every half tick. */
-  ticked?(): void
+  ticked(): void
   /** The first recovery. */
   start(done: () => void): void
   /** Calls `done` when the appended transactions are as durable as they will be. No method may be called afterwards. */

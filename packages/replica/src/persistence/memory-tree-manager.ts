@@ -50,7 +50,7 @@ export class MemoryTreeManager implements TreeManager {
       this.#isMigrated = true
       if (zxid !== undefined) {
         const message = `Converted the store to a snapshot at zxid 0x${formatZxid(zxid)}, and removed the store.`
-        options.report?.({ level: 'info', code: 'STORE_MIGRATED', message, fields: { zxid } })
+        options.report({ level: 'info', code: 'STORE_MIGRATED', message, fields: { zxid } })
       }
       this.#recover(options, done)
     })

@@ -14,8 +14,8 @@ export class ObservedReplay {
 
   add(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     if (this.#observer === undefined) return
-    this.#observer.replaying?.(zxid, bytes, start, end)
-    if (this.#observer.ignoresReplay === true) return
+    this.#observer.replaying(zxid, bytes, start, end)
+    if (this.#observer.ignoresReplay) return
     // The load has fallen back to a checkpoint.
     if (zxid <= (this.kept.at(-1)?.zxid ?? -1)) this.kept.length = 0
     this.kept.push({ zxid, bytes: bytes.slice(start, end) })

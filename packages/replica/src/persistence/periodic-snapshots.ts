@@ -28,8 +28,8 @@ export interface SnapshotSource {
   roll(): void
   sync(done: () => void): void
   /** Schedules a checkpoint in place of a periodic snapshot. Returns false if the tree is in memory. */
-  requestCheckpoint?(): boolean
-  readonly checkpointState?: SaveState | undefined
+  requestCheckpoint(): boolean
+  readonly checkpointState: SaveState | undefined
 }
 
 /** A snapshot that an administrator has asked for. */
@@ -105,7 +105,7 @@ export class PeriodicSnapshots {
     if (this.isDeferred && this.#waiting.length === 0) return
     this.#isDue = false
     this.#schedule.taken()
-    if (this.#history.requestCheckpoint?.() === true && this.#waiting.length === 0) return
+    if (this.#history.requestCheckpoint() && this.#waiting.length === 0) return
     this.#isTaking = true
     this.#turn = this.#history.openImage((image) => {
       assertInvariant(this.#image === undefined, 'one snapshot is taken at a time', image.zxid)

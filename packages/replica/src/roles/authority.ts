@@ -21,13 +21,13 @@ import type { SessionIds } from '../sessions/session-ids.ts'
 export interface Authority {
   /** Whether the server serves only reads, and only to clients that accept a read-only server. */
   readonly isReadOnly: boolean
-  readonly isDiskFull?: boolean
-  /** Whether {@link write} reads the nodes that a request names. Default false. */
-  readonly preparesWrites?: boolean
-  /** Whether the leader is Apache ZooKeeper, or a release that does not know the writes of ClickHouse Keeper. Default false. */
-  readonly lacksKeeperWrites?: boolean
-  /** Whether the leader would log a multi above `jute.maxbuffer` even if ZooKeeper could not read the transaction. Default false. */
-  readonly lacksLongMultis?: boolean
+  readonly isDiskFull: boolean
+  /** Whether {@link write} reads the nodes that a request names. */
+  readonly preparesWrites: boolean
+  /** Whether the leader is Apache ZooKeeper, or a release that does not know the writes of ClickHouse Keeper. */
+  readonly lacksKeeperWrites: boolean
+  /** Whether the leader would log a multi above `jute.maxbuffer` even if ZooKeeper could not read the transaction. */
+  readonly lacksLongMultis: boolean
   /** Whether a write may be delivered before a preceding sync or linearizable read is confirmed. */
   readonly canWritesPassBarriers: boolean
   /**
@@ -36,7 +36,7 @@ export interface Authority {
    */
   readonly epochZxid: Zxid
   /** Undefined unless this server leads. */
-  readonly leaderTerm?: Pick<LeaderTerm, 'offeredZxid' | 'catchUp'>
+  readonly leaderTerm: Pick<LeaderTerm, 'offeredZxid' | 'catchUp'> | undefined
   /** Requests of the server's own clients that have not been answered. */
   readonly inFlightCount: number
   /** The memory that those requests hold. */
@@ -56,18 +56,18 @@ export interface Authority {
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void
   /** Takes over a connection that was held since an earlier term, or returns why it cannot. Undefined on a server that cannot write. */
   resume?(connection: ClientConnection): ReleaseReason | undefined
-  /** Whether {@link barrier} also waits for the requests that this server forwarded to the same leader in an earlier term. Default false. */
-  readonly fencesEarlierLinks?: boolean
-  /** Whether an observer master may serve this server. Default false. */
-  readonly mayHaveMaster?: boolean
+  /** Whether {@link barrier} also waits for the requests that this server forwarded to the same leader in an earlier term. */
+  readonly fencesEarlierLinks: boolean
+  /** Whether an observer master may serve this server. */
+  readonly mayHaveMaster: boolean
   /** No more calls follow. Marks the connections that this authority knows to be superseded. */
   termEnded?(): void
   /** Makes a session expire at the next tick. Returns false unless this server is the one that expires it. */
-  endSession?(id: SessionId): boolean
+  endSession(id: SessionId): boolean
   /** Records that input from the session has arrived. */
   touch(session: Session): void
-  /** Whether another server could expire the global sessions, so that {@link confirmTouches} is needed. Default false. */
-  readonly confirmsTouches?: boolean
+  /** Whether another server could expire the global sessions, so that {@link confirmTouches} is needed. */
+  readonly confirmsTouches: boolean
   /**
    * Calls `confirmed`, in call order, when the leader has heard of every touch so far and a quorum has followed it since.
    * It is passed the time that this leader adds to each session's timeout.

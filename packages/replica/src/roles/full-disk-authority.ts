@@ -21,7 +21,7 @@ import { isEnding } from '../sessions/ending-mark.ts'
 export class FullDiskAuthority extends WritelessAuthority {
   /** Accepts all clients, so that those that did not ask for a read-only server can read too. */
   readonly isReadOnly = false
-  readonly isDiskFull = true
+  override readonly isDiskFull = true
   readonly #sessions: ReadonlyMap<SessionId, Session>
 
   constructor(parts: AuthorityParts) {

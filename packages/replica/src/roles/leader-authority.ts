@@ -62,16 +62,14 @@ export interface LeaderParts extends AuthorityParts {
   readonly unsaved: Pick<UnsavedMembers, 'refusesWrites'>
 }
 
-type Leading = Required<
-  Omit<
-    Authority,
-    'isDiskFull' | 'lacksKeeperWrites' | 'lacksLongMultis' | 'fencesEarlierLinks' | 'mayHaveMaster'
-  >
->
-
-export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineListener {
+export class LeaderAuthority implements Authority, LeaderHost, PipelineListener {
   readonly isReadOnly = false
+  readonly isDiskFull = false
   readonly preparesWrites = true
+  readonly lacksKeeperWrites = false
+  readonly lacksLongMultis = false
+  readonly fencesEarlierLinks = false
+  readonly mayHaveMaster = false
   readonly fencesMoves = true
   readonly canWritesPassBarriers: boolean
   readonly confirmsTouches: boolean

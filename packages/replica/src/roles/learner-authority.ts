@@ -81,10 +81,12 @@ interface Forwarded {
 
 const noBytes = new Uint8Array(0)
 
-type Unused = 'isDiskFull' | 'preparesWrites' | 'leaderTerm' | 'termEnded' | 'trackedSession'
-
-export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Required<LearnerHost> {
+export class LearnerAuthority implements Authority, LearnerHost {
   readonly isReadOnly = false
+  readonly isDiskFull = false
+  readonly preparesWrites = false
+  readonly leaderTerm: undefined = undefined
+  readonly confirmsTouches = true
   readonly canWritesPassBarriers = true
   readonly #host: AuthorityHost
   readonly #order: ReplyOrder
@@ -122,11 +124,11 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   }
 
   get lacksLongMultis(): boolean {
-    return this.#term.hasLongMultis !== true
+    return !this.#term.hasLongMultis
   }
 
   get lacksKeeperWrites(): boolean {
-    return this.#term.hasKeeperWrites !== true
+    return !this.#term.hasKeeperWrites
   }
 
   get inFlightCount(): number {
@@ -201,7 +203,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
 
   /** An Apache ZooKeeper leader or observer master may still process requests from a replaced connection, and so may an earlier master. */
   get fencesEarlierLinks(): boolean {
-    const { hasConfirmedSync, fencesMoves, hasChangedMaster = false } = this.#term
+    const { hasConfirmedSync, fencesMoves, hasChangedMaster } = this.#term
     return hasConfirmedSync && fencesMoves && !hasChangedMaster
   }
 
@@ -216,10 +218,6 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   touch(session: Session): void {
     if (session.isLocal) this.#locals.touch(session)
     else this.#globals.touch(session)
-  }
-
-  get confirmsTouches(): boolean {
-    return this.#term.reportTouches !== undefined
   }
 
   confirmTouches(confirmed: (graceMs: number) => void): void {

@@ -17,6 +17,14 @@ import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
 
 export abstract class WritelessAuthority implements Authority {
   abstract readonly isReadOnly: boolean
+  readonly isDiskFull: boolean = false
+  readonly preparesWrites = false
+  readonly lacksKeeperWrites = false
+  readonly lacksLongMultis = false
+  readonly leaderTerm: undefined = undefined
+  readonly fencesEarlierLinks = false
+  readonly mayHaveMaster = false
+  readonly confirmsTouches = false
   readonly canWritesPassBarriers = false
   readonly fencesMoves = true
   readonly epochZxid = 0

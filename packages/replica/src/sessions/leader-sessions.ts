@@ -112,8 +112,7 @@ export class LeaderSessions implements SessionExpiryHost {
 
   /** A follower may have shown the session what is not applied here, even in an event, whose zxid clients do not report (ADR 72). */
   #catchUp(session: Session, reached: () => void): void {
-    if (this.#term.catchUp === undefined) reached()
-    else this.#term.catchUp(reached, session.learnerBits)
+    this.#term.catchUp(reached, session.learnerBits)
   }
 
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {

@@ -53,7 +53,7 @@ export class LearnerSessions {
   /** See `Authority.confirmTouches`. */
   confirmTouches(confirmed: (graceMs: number) => void): void {
     this.#receipts.push(confirmed)
-    this.#term.reportTouches!()
+    this.#term.reportTouches()
   }
 
   takeTouches(touch: (session: SessionId, timeoutMs: number) => void): void {
@@ -89,7 +89,7 @@ export class LearnerSessions {
   revalidated(id: SessionId, isValid: boolean): void {
     if (id === receiptSession) {
       if (isSimulated()) assertInvariant(this.#receipts.length > 0, 'each report has one receipt')
-      const hasGrace = this.#term.hasExpiryGrace === true
+      const hasGrace = this.#term.hasExpiryGrace
       return this.#receipts.shift()?.(hasGrace ? expiryGraceMs(this.#tickTimeMs) : 0)
     }
     const asked = this.#revalidations.take(id)

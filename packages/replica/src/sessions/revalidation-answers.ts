@@ -19,7 +19,7 @@ export class RevalidationAnswers {
 
   /** Reserves the answer's place. @returns the function to call when the answer may be sent */
   reserve(learner: Learner, id: SessionId, send: () => void): () => void {
-    const scope = learner.needsOrderedRevalidations === true ? learner : id
+    const scope = learner.needsOrderedRevalidations ? learner : id
     const waiting = this.#waitingByScope.get(scope) ?? new Queue<Answer>()
     const answer: Answer = { isReady: false, send }
     waiting.push(answer)

@@ -332,7 +332,10 @@ test('notes survive a kill after a tick, although the transactions are replayed'
 })
 
 test('markers have the zxid that Stats show, and survive a restart', () => {
-  const server = new JournalServer({}, { group: { markerOf: (_, changes) => changes[0][0] } })
+  const server = new JournalServer(
+    {},
+    { group: { isRecorded: () => true, markerOf: (_, changes) => changes[0][0] } },
+  )
   const position = server.commit(partition('arrived', 100))
   server.snapshot()
   server.killAndStart()
@@ -458,7 +461,7 @@ test('a store is not flushed before the journal is written', () => {
 test('a segment of format version 1 is read whole', () => {
   const secret = aclOf('secret')
   const bodies = [set('/a', 'new'), setAcl('/a', secret), create('/b', null), remove('/a')]
-  const group = { markerOf: () => 'moved' }
+  const group = { isRecorded: () => true, markerOf: () => 'moved' }
   const server = new JournalServer({}, { group })
   server.commit(create('/a', 'old'))
   server.test.history.close(() => server.start())

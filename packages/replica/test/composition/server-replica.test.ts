@@ -15,6 +15,7 @@ import type { TreeError } from '@quorate/tree/tree-error'
 import { testGroupMode } from '../group/test-group-mode.ts'
 import { folder, root, started } from '../persistence/disk-history-fixture.ts'
 import { type ClientWorld, TestClient } from '../replica-fixture.ts'
+import { BasicDriver } from '../basic-driver.ts'
 
 interface Settings {
   readonly snapCount?: number
@@ -23,7 +24,7 @@ interface Settings {
 }
 
 /** A standalone replica whose iterations end only when the test says so. */
-class Standalone implements ServerDriver, ClientWorld {
+class Standalone extends BasicDriver implements ServerDriver, ClientWorld {
   monotonicMs = 0
   readonly timers = new Set<() => void>()
   readonly wallMs = 1_700_000_000_000
@@ -34,6 +35,7 @@ class Standalone implements ServerDriver, ClientWorld {
   isTurnEndRequested = false
 
   constructor(disk: MemoryDisk, { snapCount = 100_000, isDiskless = false, group }: Settings = {}) {
+    super()
     this.replica = new ServerReplica({
       options: { ...replicaDefaults, snapCount, group, random: () => 0 },
       driver: this,

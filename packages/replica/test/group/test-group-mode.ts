@@ -25,7 +25,11 @@ export function testGroupMode(admitted: unknown[] = []): GroupMode {
       mayClean: () => true,
       applied() {},
     }),
+    isRecorded: () => true,
+    markerOf: () => undefined,
     serviceStarted() {},
+    serviceHeld() {},
+    serviceResumed() {},
     serviceEnded() {},
     applied() {},
     turnEnding() {},
@@ -48,6 +52,9 @@ export function openLane(server: TestServer, generation: number): TestClient {
     hiddenBelow: () => 0,
     writeFailed: (err) => void (lane.refusal = err),
     identified() {},
+    isCongested: false,
+    awaitRoom: () => assert.fail('this lane is never congested'),
+    released() {},
   }
   const client = Object.assign(new TestClient(server, '127.0.0.1'), { lane })
   const session = { id, timeoutMs: 4_000, capabilities: undefined, identities }

@@ -92,6 +92,11 @@ export function historyOptions(disk: Disk): DiskHistoryOptions {
     recentCountMax: 500,
     failed: assert.ifError,
     abortSnapshot() {},
+    applied() {},
+    reported() {},
+    report() {},
+    imageOpening() {},
+    storeFlushed() {},
   }
 }
 

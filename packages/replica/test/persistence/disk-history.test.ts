@@ -24,6 +24,7 @@ import {
   treeOf,
 } from './disk-history-fixture.ts'
 import { codeOf } from './stored-fixture.ts'
+import { quietObserver } from '../basic-driver.ts'
 
 test('a first start writes an empty snapshot and both epochs', () => {
   const disk = new MemoryDisk()
@@ -65,12 +66,10 @@ test('each load reports its replay, and keeps a bounded part of it until the log
   started(disk).log(proposals(1, range(1, 30)))
   const zxids: Zxid[] = []
   const observer = {
+    ...quietObserver,
     ignoresReplay: true,
     replaying: (zxid: Zxid) => void zxids.push(zxid),
     applied: () => assert.fail('the log was kept'),
-    appended() {},
-    synced() {},
-    loaded() {},
   }
   const { history } = started(disk, { observer, recentCountMax: 30, recentBytesMax: 500 })
   history.truncate(makeZxid(1, 20), assert.ok)
@@ -296,6 +295,7 @@ test('the observer is notified of each step in order', () => {
   const disk = new MemoryDisk()
   const told: string[] = []
   const observer = {
+    ...quietObserver,
     appended: (zxid: Zxid) => void told.push(`appended ${hex(zxid)}`),
     applied: (zxid: Zxid, _bytes: Uint8Array, _start: number, _end: number, isReplay: boolean) =>
       void told.push(`${isReplay ? 'replayed' : 'applied'} ${hex(zxid)}`),

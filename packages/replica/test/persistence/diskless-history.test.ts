@@ -16,6 +16,7 @@ import {
   streamOf,
   treeOf,
 } from './disk-history-fixture.ts'
+import { quietObserver } from '../basic-driver.ts'
 
 const logged = proposals(1, range(1, 20))
 
@@ -26,8 +27,8 @@ function fixture(disk = new MemoryDisk()) {
   const causes: string[] = []
   let abortCount = 0
   const observer: HistoryObserver = {
+    ...quietObserver,
     appended: () => causes.push('appended'),
-    applied: () => {},
     synced: () => causes.push('synced'),
     loaded: (_tree, cause) => causes.push(cause),
   }

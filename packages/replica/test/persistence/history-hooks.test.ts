@@ -8,6 +8,7 @@ import { DisklessHistory } from '../../src/persistence/diskless-history.ts'
 import type { ChangeJournal } from '../../src/change-journal/change-journal.ts'
 import { folder, historyOptions, proposals, streamOf, treeOf } from './disk-history-fixture.ts'
 import { StoredMachine } from './stored-fixture.ts'
+import { quietObserver } from '../basic-driver.ts'
 
 const all = proposals(1, [1, 2, 3, 4])
 const ignore = (): void => {}
@@ -54,8 +55,7 @@ function hooked(mode: 'stored' | 'memory') {
     ...hooks(owner),
     changeJournal: hooks(journal) as ChangeJournal,
     observer: {
-      appended: ignore,
-      synced: ignore,
+      ...quietObserver,
       tailTruncated: hook('tailTruncated'),
       applied: (zxid) => calls.push(`${counterOf(zxid)}`),
       loaded: (_tree, cause) => calls.push(cause),

@@ -426,13 +426,6 @@ describe('a copy of the files of a store', () => {
     }
   })
 
-  it('is not offered by a store that cannot import files', () => {
-    const machine = new StoredMachine()
-    Object.assign(machine.directory, { importFiles: undefined })
-    const test = machine.start()
-    assert.deepEqual([test.replace(treeOf(all)), test.history.acceptsStoreFiles], [true, false])
-  })
-
   it('is refused if the files open at another zxid than their sender had stored', () => {
     const machine = new StoredMachine()
     const { history } = machine.start()

@@ -32,6 +32,8 @@ import { type ClientWorld, TestClient, testOptions } from '../replica-fixture.ts
 /** One server: its tree outlives its terms. */
 export class TestServer implements ClientWorld, ServicePorts, Learner {
   readonly serverId: number
+  readonly needsOrderedRevalidations: boolean = false
+  readonly changeJournal = undefined
   readonly tree: Tree = freshTree()
   readonly closed: TestClient[] = []
   readonly reports: ReplicaReport[] = []
@@ -218,6 +220,10 @@ class TestLeaderTerm implements LeaderTerm {
     else this.confirmations.push({ after: this.offeredZxid, confirmed })
   }
 
+  shareBacklog(isBehind: boolean): boolean {
+    return isBehind
+  }
+
   answerSync(learner: Learner): void {
     const server = learner as TestServer
     server.fromLeader.push(() => server.learner!.syncAnswered())
@@ -252,6 +258,10 @@ function learnerTerm(server: TestServer, epoch: number, peers: ApachePeers): Lea
     hasExpiryGrace: peers.isLeaderApache !== true,
     fencesMoves: peers.isMasterApache !== true,
     isLeaderBefore35: peers.isLeaderBefore35 === true,
+    hasChangedMaster: false,
+    hasKeeperWrites: false,
+    hasLongMultis: false,
+    shareBacklog: () => false,
     turnEnded() {},
     forward(request) {
       const copy = { ...request, body: request.body.slice() }

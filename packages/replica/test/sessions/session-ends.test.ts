@@ -267,7 +267,10 @@ test('a learner that connects again keeps its sessions', () => {
     type: OpCode.closeSession,
     identities: [],
   }
-  world.leading.leader!.requestForwarded({ serverId: 2 }, { ...request, body: new Uint8Array(0) })
+  world.leading.leader!.requestForwarded(
+    { serverId: 2, needsOrderedRevalidations: false },
+    { ...request, body: new Uint8Array(0) },
+  )
   world.settle()
   assert.equal(txnType(world.committed.at(-1)!), OpCode.closeSession)
 })

@@ -225,11 +225,14 @@ test('watches are counted without a scan, and listed lazily', (t) => {
   const [watcher, , { replica, tree }] = pair()
   exists(watcher, '/a', true)
   const byPath = t.mock.method(tree.watches, 'dataWatchersByPath')
-  const byWatcher = t.mock.method(tree.watches, 'dataPathsByWatcher')
+  const byWatcher = t.mock.method(tree.watches, 'dataWatchers')
   const { watchCount, pathsBySessionId, sessionIdsByPath } = replica.inspection.watchesView()!
   assert.deepEqual([watchCount, byPath.mock.callCount(), byWatcher.mock.callCount()], [1, 0, 0])
   const { sessionId } = watcher.connection
-  assert.deepEqual([...pathsBySessionId], [[sessionId, ['/a']]])
+  assert.deepEqual(
+    Array.from(pathsBySessionId, ([id, paths]) => [id, [...paths]]),
+    [[sessionId, ['/a']]],
+  )
   assert.deepEqual([...sessionIdsByPath], [['/a', [sessionId]]])
 })
 

@@ -14,7 +14,7 @@ export type TextParts = Generator<string, string, void>
 const partLength = 65_536
 
 export function* watchReport(word: 'wchs' | 'wchc' | 'wchp', watches: WatchesView): TextParts {
-  while (watches.sweep?.() === true) yield ''
+  while (watches.sweep()) yield ''
   if (word === 'wchs') {
     const { connectionCount, pathCount, watchCount } = watches
     return `${connectionCount} connections watching ${pathCount} paths\nTotal watches:${watchCount}\n`
@@ -25,13 +25,13 @@ export function* watchReport(word: 'wchs' | 'wchc' | 'wchp', watches: WatchesVie
     if (part.length < partLength) continue
     yield part
     part = ''
-    while (watches.sweep?.() === true) yield ''
+    while (watches.sweep()) yield ''
   }
   return `${part}\n`
 }
 
 function* pathsBySession(watches: WatchesView): IterableIterator<string> {
-  for (const [sessionId, paths] of watches.lazyPathsBySessionId ?? watches.pathsBySessionId) {
+  for (const [sessionId, paths] of watches.pathsBySessionId) {
     yield `0x${sessionId.toString(16)}\n`
     for (const path of paths) yield `\t${path}\n`
   }

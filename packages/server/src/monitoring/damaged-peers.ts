@@ -56,8 +56,7 @@ export class DamagedPeers {
     const { memberships, config } = this.#ensemble
     const { quorums, memberById } = memberships.committed
     const isPresent = (id: number): boolean =>
-      id === config.serverId ||
-      learners?.some((it) => it.serverId === id && (it.isCaughtUp ?? it.isFed)) === true
+      id === config.serverId || learners?.some((it) => it.serverId === id && it.isCaughtUp) === true
     return [...(learners ? memberById.keys() : quorums.voterIds)].filter((id) => !isPresent(id))
   }
 

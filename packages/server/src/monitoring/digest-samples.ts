@@ -52,7 +52,7 @@ export interface ObservedHistoryOptions {
 }
 
 /** Feeds the proposal sizes and tree digests that the four-letter words report, and the traces. */
-export class ObservedHistory implements Required<HistoryObserver> {
+export class ObservedHistory implements HistoryObserver {
   readonly ignoresReplay = true
   readonly #options: ObservedHistoryOptions
 

@@ -38,6 +38,11 @@ export async function recoverTree(
       recentCountMax: 0,
       keepsEpochFiles: false,
       abortSnapshot() {},
+      applied() {},
+      reported() {},
+      report() {},
+      imageOpening() {},
+      storeFlushed() {},
       failed: (error) => reject(recoveryFailed(error)),
       pauseLoad: (load) => {
         progress.sliceLoaded(load.progress, performance.now())

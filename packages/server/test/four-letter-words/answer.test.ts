@@ -110,6 +110,7 @@ function server(fields: Partial<InspectedServer> = {}): InspectedServer {
       connectionCount: 2,
       pathCount: 2,
       watchCount: 3,
+      sweep: () => false,
       pathsBySessionId: new Map([[session, ['/p', '/e1']]]),
       sessionIdsByPath: new Map([['/p', [session, (session + 1n) as SessionId]]]),
     }),
@@ -212,7 +213,7 @@ describe('answerWord', () => {
   it('produces a list of watches in short parts', () => {
     const plain = server().watches()
     const paths = Array.from({ length: 200 }, () => '/'.padEnd(1_000))
-    const of = server({ watches: () => ({ ...plain, lazyPathsBySessionId: [[session, paths]] }) })
+    const of = server({ watches: () => ({ ...plain, pathsBySessionId: [[session, paths]] }) })
     const parts = answerWord('wchc', new Uint8Array(0), of, 'all')
     assert.ok(!(parts instanceof Promise))
     assert.equal(Array.from(parts).length, 3)

@@ -6,7 +6,7 @@ import { learnerLags } from '../../src/monitoring/server-metrics.ts'
 
 function lagOf(name: EngineName, ackedZxid: number, isObserver = false): number | undefined {
   const learner = { serverId: 2, isFed: true, isVoter: !isObserver, lastContactMs: 700 }
-  const learners = [{ ...learner, isObserver, ackedZxid }]
+  const learners = [{ ...learner, isObserver, ackedZxid, connectedAtMs: 0, isCaughtUp: true }]
   const [lag] = learnerLags({ name, state: 'leading', learners }, makeZxid(3, 10), 1_000)
   assert.equal(lag?.silentMs, 300)
   return lag.txnCount

@@ -8,7 +8,11 @@
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { HistoryObserver, ServerDriver } from '@quorate/replica/composition/server-driver'
+import type {
+  HistoryObserver,
+  ServerDriver,
+  TermObserver,
+} from '@quorate/replica/composition/server-driver'
 import { ServerReplica } from '@quorate/replica/composition/server-replica'
 import type { ReplicaReport } from '@quorate/replica/driver-port'
 import type { ChangeJournal } from '@quorate/replica/change-journal/change-journal'
@@ -71,6 +75,10 @@ const digestInterval = 8
 
 export class SimulatedDriver implements ServerDriver, HistoryObserver {
   readonly historyObserver: HistoryObserver = this
+  readonly termObserver: TermObserver | undefined = undefined
+  readonly alignedDelayMs: undefined = undefined
+  readonly isShortOfSpace = false
+  readonly ignoresReplay = false
   protected readonly retention: RetentionReporter
   readonly #parts: SimulatedDriverParts
   readonly #directory: SimulatedDirectory
@@ -166,6 +174,14 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     return new Timer(this.#parts.host, delayMs, run)
   }
 
+  yieldToInput(run: () => void): void {
+    this.after(0, run)
+  }
+
+  runSyncCompletion(run: () => void): void {
+    run()
+  }
+
   requestTurnEnd(): void {
     const { host, world } = this.#parts
     const what = 'ends its event-loop iteration'
@@ -218,6 +234,15 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     const { host, world } = this.#parts
     world.observe({ type: 'synced', server: host.name, zxid })
   }
+
+  /** The checkers see only the completion of these steps. */
+  replaying(): void {}
+
+  applying(): void {}
+
+  syncing(): void {}
+
+  tailTruncated(_zxid: Zxid): void {}
 
   loaded(_tree: Tree, _cause: LoadCause): void {}
 

@@ -32,7 +32,7 @@ export interface TermDriverParts extends SimulatedDriverParts {
 const slowLoadMs = 3_500
 
 export class TermDriver extends SimulatedDriver implements TermObserver {
-  readonly termObserver: TermObserver = this
+  override readonly termObserver: TermObserver = this
   readonly #parts: TermDriverParts
 
   constructor(parts: TermDriverParts) {
@@ -85,7 +85,7 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
     this.#parts.listener.synced(zxid)
   }
 
-  tailTruncated(zxid: Zxid): void {
+  override tailTruncated(zxid: Zxid): void {
     const { host, world, listener } = this.#parts
     host.note('truncated its log at % and kept its tree', zxid)
     world.reported('HOLD tails truncated')

@@ -20,10 +20,13 @@ import { DiskHistory } from '@quorate/replica/persistence/disk-history'
 import { DisklessHistory } from '@quorate/replica/persistence/diskless-history'
 import type { Tree } from '@quorate/tree/tree'
 import type { Member, SimulatedMemberDriver } from '../../src/server/simulated-member-driver.ts'
+import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
 
 const submittedPerTick = 5
 
 export class BareMember implements Member, ConsensusHost {
+  readonly backlogBytesMax = undefined
+  readonly enforcesGrants = undefined
   readonly #driver: SimulatedMemberDriver
   readonly #serverId: number
   readonly #history: DiskHistory | DisklessHistory
@@ -52,6 +55,10 @@ export class BareMember implements Member, ConsensusHost {
       observer: driver.historyObserver,
       failed: (error) => driver.failed(error),
       abortSnapshot: () => driver.abortSnapshot(),
+      applied() {},
+      reported() {},
+      imageOpening() {},
+      storeFlushed() {},
     })
   }
 
@@ -141,6 +148,8 @@ export class BareMember implements Member, ConsensusHost {
     this.#driver.termObserver?.termEnded()
   }
 
+  leaderUnreachable(): void {}
+
   membershipChanged(): void {}
 
   requestTurnEnd(): void {
@@ -175,6 +184,7 @@ export class BareMember implements Member, ConsensusHost {
       host: this,
       report: (report) => driver.report(report),
       random: () => 0.5,
+      isWellFormed: isWellFormedTxn,
     })
     this.#engine.start()
   }

@@ -40,6 +40,10 @@ export interface PipedServerParts {
 export class PipedServer implements RunningServer, ServerDriver {
   readonly address = 'in-memory'
   readonly port = 1
+  readonly termObserver: undefined = undefined
+  readonly historyObserver: undefined = undefined
+  readonly alignedDelayMs: undefined = undefined
+  readonly isShortOfSpace = false
   readonly failure: Promise<ServerError>
   readonly #parts: PipedServerParts
   readonly #replica: ServerReplica

@@ -380,7 +380,7 @@ export class TxnApplier {
         this.#delete(path, 0, path.length, zxid)
       return
     }
-    state.owners.willRemoveAll?.(session)
+    state.owners.willRemoveAll(session)
     // A path is still needed after its node's memory has been freed. One buffer serves all, because allocating is slow.
     let path = new Uint8Array(0)
     for (const node of owned) {

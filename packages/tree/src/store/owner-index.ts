@@ -18,7 +18,7 @@ export interface OwnerIndex {
   /** Returns whether it was the last one of the session. */
   removeEphemeral(node: number, session: SessionId): boolean
   /** All ephemerals of the session are removed next, so the index may drop them at once. */
-  willRemoveAll?(session: SessionId): void
+  willRemoveAll(session: SessionId): void
   addCleanable(node: number, kind: CleanableKind): void
   removeCleanable(node: number, kind: CleanableKind): void
   /** Whether a node whose owner looks like a TTL is a TTL node and not an ephemeral. */

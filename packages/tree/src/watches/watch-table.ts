@@ -204,13 +204,6 @@ export class WatchTable {
     return this.#data.watchersByPath()
   }
 
-  /** `wchc`: every connection with data watches. */
-  *dataPathsByWatcher(): IterableIterator<
-    readonly [watcher: Watcher, paths: readonly Uint8Array[]]
-  > {
-    for (const watcher of this.dataWatchers()) yield [watcher, [...this.dataPathsOf(watcher)]]
-  }
-
   dataWatchers(): readonly Watcher[] {
     return this.#data.watchers()
   }

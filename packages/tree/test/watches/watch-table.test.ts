@@ -195,10 +195,12 @@ describe('WatchTable', () => {
         ['/m', ['a']],
       ]),
     )
-    const byWatcher = [...f.table.dataPathsByWatcher()].map(([watcher, paths]) => [
-      (watcher as Recorder).name,
-      paths.map((path) => utf8Decode(path)),
-    ])
+    const byWatcher = f.table
+      .dataWatchers()
+      .map((watcher) => [
+        (watcher as Recorder).name,
+        Array.from(f.table.dataPathsOf(watcher), (path) => utf8Decode(path)),
+      ])
     assert.deepEqual(byWatcher, [
       ['a', ['/n', '/m']],
       ['b', ['/n']],

@@ -35,6 +35,6 @@ export function maySendLog({ options, log, window, durable }: LogSituation, afte
 
 /** `ready` may be called at once. */
 export function surveyLog(log: LogStore, after: Zxid, ready: (log: OlderLog) => void): void {
-  if (log.surveyAfter === undefined || after <= 0) ready(log)
+  if (after <= 0) ready(log)
   else log.surveyAfter(after, ready)
 }

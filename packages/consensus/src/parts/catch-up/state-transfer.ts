@@ -9,7 +9,7 @@ export function openImageFor(
   snapshots: SnapshotStore,
   ready: (image: StateImage) => void,
 ): Appointment {
-  const files = peer.acceptsStoreFiles ? snapshots.openFileImage?.(ready) : undefined
+  const files = peer.acceptsStoreFiles ? snapshots.openFileImage(ready) : undefined
   return files ?? snapshots.openImage(ready)
 }
 

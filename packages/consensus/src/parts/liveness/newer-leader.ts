@@ -33,7 +33,7 @@ export class NewerLeader {
     const { clock, host } = this.#ports
     this.#timer ??= clock.after(this.#patienceMs, () => {
       this.#timer = undefined
-      if (!this.#isConnected()) host.leaderUnreachable?.()
+      if (!this.#isConnected()) host.leaderUnreachable()
     })
   }
 

@@ -147,7 +147,7 @@ export class RivalGate {
   /** This server's log is now a prefix of that server's, so what that one knows about its history holds here too. */
   matched(serverId: number): void {
     const lineage = this.#lineageById.get(serverId)
-    if (lineage !== undefined) this.#log.learnLineage?.(lineage)
+    if (lineage !== undefined) this.#log.learnLineage(lineage)
   }
 
   termStarted(): void {
@@ -168,7 +168,7 @@ export class RivalGate {
       const isPartner =
         !this.#rivalById.has(serverId) && isMember(this.#ports.memberships, serverId)
       if (own !== undefined && own.lastZxid > 0 && isPartner && chosenEpoch > own.chosenEpoch)
-        this.#log.learnLineage?.({ ...own, chosenEpoch })
+        this.#log.learnLineage({ ...own, chosenEpoch })
     }
   }
 

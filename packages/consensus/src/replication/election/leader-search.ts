@@ -214,7 +214,7 @@ export class LeaderSearch implements Activity {
     const { options, ports, channels } = this.#server
     if (
       !this.#parts.eligibility.mustJoin ||
-      ports.log.needsSnapshot === true ||
+      ports.log.needsSnapshot ||
       ports.clock.nowMs - this.#startedMs < options.tickTimeMs
     )
       return

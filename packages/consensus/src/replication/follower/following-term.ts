@@ -19,7 +19,9 @@ export interface FollowingTermParts extends Pick<LearnerTerm, 'role' | 'epoch' |
   readonly turnEnded: () => void
 }
 
-export class FollowingTerm implements Required<Omit<LearnerTerm, 'hasChangedMaster'>> {
+export class FollowingTerm implements LearnerTerm {
+  /** Only Zab has observer masters. */
+  readonly hasChangedMaster = false
   readonly role: LearnerTerm['role']
   readonly epoch: number
   readonly leaderId: number

@@ -61,7 +61,7 @@ export interface ReceiverParts {
   readonly port: 'quorum' | 'election'
 }
 
-export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
+export class LogReceiver implements ChannelHandler {
   phase: 'connecting' | 'welcomed' | 'matching' | 'installing' | 'streaming' = 'connecting'
   /** When the transfer last advanced. */
   progressedMs: number
@@ -194,7 +194,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
     assertInvariant(this.phase === 'welcomed', 'logs are matched once', this.phase)
     assertInvariant(state.storedEpoch === this.#parts.join.epoch, 'the epoch is stored first')
     this.phase = 'matching'
-    this.#sendPosition(ports.log.needsSnapshot === true ? -1 : log.lastZxid)
+    this.#sendPosition(ports.log.needsSnapshot ? -1 : log.lastZxid)
   }
 
   /** Processes no messages until the operation is done. */
@@ -382,7 +382,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
         `entry ${hex(zxid)} does not contain the transaction with that zxid`,
       )
     // Once logged, a transaction that cannot be applied would stop this server at every start.
-    if (ports.isWellFormed?.(bytes, start, end) === false)
+    if (!ports.isWellFormed(bytes, start, end))
       return this.#broken(`entry ${hex(zxid)} is a malformed transaction`)
     const text = options.reconfigEnabled ? membershipTextIn(bytes, start, end) : undefined
     if (text !== undefined) {

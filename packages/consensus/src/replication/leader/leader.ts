@@ -25,7 +25,7 @@ import { connectLimitMs } from '../election/timing.ts'
 import { featuresOf, includesStoreFiles } from '../network/features.ts'
 import { type Join, Message, QuestionKind, welcomeCodec } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
-import type { Activity, CommitRule, Protocol, Server } from '../protocol.ts'
+import type { RoleActivity, CommitRule, Protocol, Server } from '../protocol.ts'
 import { VoteRestoration } from './vote-restoration.ts'
 import { LogReplicator } from './log-replicator.ts'
 import type { Peer, PeerOwner } from './peer.ts'
@@ -42,7 +42,7 @@ export interface LeaderParts {
   readonly ended: (end: RoleEnd) => void
 }
 
-export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOwner {
+export class Leader implements RoleActivity, PeerOwner {
   readonly state = 'leading'
   readonly leader: { readonly id: number; readonly epoch: number }
   host: LeaderHost | undefined

@@ -45,7 +45,8 @@ export interface PeerParts {
 /** matching (finding the last shared entry) → streaming (gets every new entry) → ready (told to serve) → serving (has confirmed). */
 export type PeerPhase = 'matching' | 'streaming' | 'ready' | 'serving'
 
-export class Peer implements Learner, Required<Omit<ChannelHandler, 'rawReceived'>> {
+export class Peer implements Learner, ChannelHandler {
+  readonly needsOrderedRevalidations = false
   /** A diskless server has an ID that no configuration contains. */
   readonly serverId: number
   readonly join: Join

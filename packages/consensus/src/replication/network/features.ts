@@ -20,7 +20,7 @@ export function featuresOf(options: EngineOptions): number {
 }
 
 export function joinFeaturesOf(options: EngineOptions, snapshots: SnapshotStore): number {
-  const files = snapshots.acceptsStoreFiles === true ? storeFilesBit : 0
+  const files = snapshots.acceptsStoreFiles ? storeFilesBit : 0
   return featuresOf(options) | files | (options.isPartitioned === true ? partitionedBit : 0)
 }
 

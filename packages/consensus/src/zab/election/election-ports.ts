@@ -20,13 +20,13 @@ export interface ElectionHost {
   leaderLeft(): void
   /** A notification carries a membership newer than the committed one, while looking and with reconfiguration enabled. */
   membershipSeen(text: string): void
-  /** Whether this server may vote for that one. Default: true. */
-  mayLead?(serverId: number, history?: Pick<Vote, 'peerEpoch' | 'zxid'>): boolean
-  /** An upper estimate of the round trip to the other voters. Default: 0. */
-  roundTripMs?(): number
+  /** Whether this server may vote for that one. */
+  mayLead(serverId: number, history?: Pick<Vote, 'peerEpoch' | 'zxid'>): boolean
+  /** An upper estimate of the round trip to the other voters. */
+  roundTripMs(): number
   /** What this server's notifications announce. */
-  capabilities?(): number
-  lineage?(): Lineage | undefined
+  capabilities(): number
+  lineage(): Lineage | undefined
 }
 
 /**

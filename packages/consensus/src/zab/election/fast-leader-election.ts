@@ -387,7 +387,7 @@ export class FastLeaderElection {
     const isHidden =
       (this.#part === 'bystander' || this.#part === 'repairing') && this.#state === 'looking'
     const { leader, zxid, peerEpoch } = isHidden ? noCandidate : vote
-    const lineage = this.#host.lineage?.()
+    const lineage = this.#host.lineage()
     return {
       state: peerStateOf(this.#state),
       leader,
@@ -495,7 +495,7 @@ export class FastLeaderElection {
   }
 
   #maySupport(candidate: Candidate): boolean {
-    if (this.#host.mayLead?.(candidate.leader, candidate) === false) return false
+    if (!this.#host.mayLead(candidate.leader, candidate)) return false
     if (this.#reserve?.isAheadOf(candidate) === true) return false
     if (this.#avoided?.has(candidate.leader) === true) return false
     return this.#fallback?.isActive !== true || this.#electorate.isActiveVoter(candidate.leader)
@@ -558,7 +558,7 @@ export class FastLeaderElection {
     if (this.#missedCount === 0) return finalizeWaitMs
     const doubledMs = finalizeWaitMs * 2 ** (this.#missedCount - 1)
     const longestMs = finalizeWaitMs * 2 ** (missedCountMax - 1)
-    return Math.min(longestMs, Math.max(doubledMs, this.#host.roundTripMs?.() ?? 0))
+    return Math.min(longestMs, Math.max(doubledMs, this.#host.roundTripMs()))
   }
 
   /**

@@ -28,7 +28,7 @@ export class LearnedEpoch {
     this.#parts = parts
     this.#connection = connection
     this.#state = state
-    this.#wasDamaged = parts.ports.history.needsSnapshot === true
+    this.#wasDamaged = parts.ports.history.needsSnapshot
   }
 
   /** 0 until the leader has sent it. */
@@ -62,7 +62,7 @@ export class LearnedEpoch {
     const { history } = this.#parts.ports
     const accepted = history.acceptedEpoch
     // A server votes for an epoch only once, and never without a disk or with damaged data.
-    const hasVote = !this.#parts.options.isDiskless && history.needsSnapshot !== true
+    const hasVote = !this.#parts.options.isDiskless && !history.needsSnapshot
     if (!hasVote && this.#epoch > accepted) codeProbe('zab.epoch-vote-withheld')
     if (this.#epoch <= accepted) return this.#acceptEpoch(-1)
     this.#connection.busy(
@@ -112,10 +112,7 @@ export class LearnedEpoch {
     if (isSimulated())
       assertInvariant(epochOf(lastZxid) <= currentEpoch, 'no entry is of a later epoch')
     if (isSimulated() && this.#wasDamaged)
-      assertInvariant(
-        ports.history.needsSnapshot === true,
-        'a repair awaits the proposals in flight',
-      )
+      assertInvariant(ports.history.needsSnapshot, 'a repair awaits the proposals in flight')
     this.#connection.channel?.send(PacketType.ack, makeZxid(this.#epoch, 0))
     acknowledged()
   }

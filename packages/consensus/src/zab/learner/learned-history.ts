@@ -68,7 +68,7 @@ export class LearnedHistory {
         'PROPOSAL_MISLABELLED',
         `proposal ${hex(zxid)} contains ${own === undefined ? 'no transaction' : `transaction ${hex(own)}`}`,
       )
-    if (ports.isWellFormed?.(bytes, start, end) === false)
+    if (!ports.isWellFormed(bytes, start, end))
       return this.#owner.broken('LEADER_BROKEN', `proposal ${hex(zxid)} is malformed`, true)
     const text = membershipTextIn(bytes, start, end)
     if (text !== undefined && !this.#acceptMembership(text)) return

@@ -46,9 +46,7 @@ export class LearnedState {
   /** The leader asked for an impossible truncation or sent a history with a gap, or this server has lost its state. */
   get needsSnapshot(): boolean {
     const { options, ports } = this.#parts
-    return (
-      this.#needsSnapshot || ports.history.needsSnapshot === true || awaitsFirstSync(options, ports)
-    )
+    return this.#needsSnapshot || ports.history.needsSnapshot || awaitsFirstSync(options, ports)
   }
 
   /** Handles TRUNC. */
@@ -96,7 +94,7 @@ export class LearnedState {
   /** Handles SNAP, which the snapshot stream follows. */
   begin(zxid: Zxid): void {
     assertInvariant(this.#receiver === undefined, 'one snapshot is received at a time')
-    if (this.#parts.ports.history.needsSnapshot === true) codeProbe('zab.repair-begins')
+    if (this.#parts.ports.history.needsSnapshot) codeProbe('zab.repair-begins')
     else codeProbe('zab.snapshot-transfer-begins')
     this.#receiver = this.#parts.ports.history.receiveState(zxid)
   }

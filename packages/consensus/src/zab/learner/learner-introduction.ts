@@ -34,11 +34,11 @@ export function introduceLearner(
     capabilities:
       capabilities |
       grants.capability |
-      (ports.history.needsSnapshot === true ? PeerCapability.needsRepair : 0) |
+      (ports.history.needsSnapshot ? PeerCapability.needsRepair : 0) |
       (options.hasObserverMasters || isObserver ? 0 : PeerCapability.earlyCommits) |
       (ports.history.lineage === undefined ? 0 : PeerCapability.dataHolders) |
       (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
-      (ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0) |
+      (ports.history.acceptsStoreFiles ? PeerCapability.storeFiles : 0) |
       (offersHeartbeats(options) ? PeerCapability.heartbeats : 0),
   })
   const type = isObserver ? PacketType.observerInfo : PacketType.followerInfo

@@ -348,7 +348,7 @@ export class Learner implements ChannelOwner {
     if (type === PacketType.ping) return
     if (this.#sender !== undefined) return this.#unexpected(type)
     // A damaged history can be neither continued nor sent.
-    if (this.#parts.ports.history.needsSnapshot === true && type !== PacketType.snap)
+    if (this.#parts.ports.history.needsSnapshot && type !== PacketType.snap)
       return this.#unexpected(type)
     if (type === PacketType.fetchHistory) {
       const leader = { acceptsStoreFiles: this.#epoch.leaderHas(PeerCapability.storeFiles) }

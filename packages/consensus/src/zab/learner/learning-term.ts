@@ -33,7 +33,7 @@ import { isTakeoverFence, rootDelete } from '../../parts/log/takeover-fence.ts'
 import { receiptSession, unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 
 export interface LearningTermParts extends Omit<
-  Required<LearnerTerm>,
+  LearnerTerm,
   'turnEnded' | 'forward' | 'sync' | 'revalidate' | 'reportTouches' | 'shareBacklog'
 > {
   /** False under Quorate 0.5.0 and earlier, which would count an unrequested ping as a confirmation of its leadership. */
@@ -43,7 +43,7 @@ export interface LearningTermParts extends Omit<
   readonly turnEnded: () => void
 }
 
-export class LearningTerm implements Required<LearnerTerm> {
+export class LearningTerm implements LearnerTerm {
   readonly role: LearnerTerm['role']
   readonly epoch: number
   readonly leaderId: number

@@ -5,6 +5,7 @@ import { encodeElectionHello } from '@quorate/protocol/peer/election-hello'
 import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
 import * as fc from 'fast-check'
 import { Wire, WireLink } from './election-wire.ts'
+import { neutralHost } from './neutral-host.ts'
 
 function vote(leader: number, config = 'version=0'): Notification {
   return {
@@ -83,10 +84,8 @@ test('three servers elect one of them over byte streams', () => {
       transport: port.connections,
       clock: wire,
       host: {
+        ...neutralHost,
         decided: (state, { leader }) => roles.push(`${serverId} ${state} ${leader}`),
-        voterLeft() {},
-        leaderLeft() {},
-        membershipSeen() {},
       },
       report() {},
     })

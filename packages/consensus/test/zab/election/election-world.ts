@@ -15,6 +15,7 @@ import { FastLeaderElection } from '../../../src/zab/election/fast-leader-electi
 import type { Vote } from '../../../src/zab/election/vote.ts'
 import type { Notification } from '@quorate/protocol/peer/notification'
 import { MemoryNetwork, MemoryNode, pairOf } from '../../world/memory-network.ts'
+import { neutralHost } from './neutral-host.ts'
 
 export interface WorldObserver {
   sent?(from: number, to: number, notification: Notification): void
@@ -145,6 +146,7 @@ export class ElectionWorld extends MemoryNetwork<TestServer> {
   #machineOf(id: number): FastLeaderElection {
     const server = this.server(id)
     const host: ElectionHost = {
+      ...neutralHost,
       decided: (state, vote) => this.#observer.decided?.(id, state, vote),
       voterLeft: (voterId) => this.#observer.voterLeft?.(id, voterId),
       leaderLeft: () => this.#observer.leaderLeft?.(id),

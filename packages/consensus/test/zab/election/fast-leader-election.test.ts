@@ -8,6 +8,7 @@ import { type Notification, noVote, PeerState } from '@quorate/protocol/peer/not
 import { membershipOf, MemoryMemberships } from '../../world/memberships.ts'
 import { VirtualTime } from '../../world/virtual-time.ts'
 import { z11, z12 } from '../../world/transactions.ts'
+import { neutralHost } from './neutral-host.ts'
 
 type Heard = Partial<Notification>
 const { following, leading, observing } = PeerState
@@ -32,8 +33,7 @@ function electing(voters = [1, 2, 3], pending?: number[], from: Partial<Election
       hasDelivered: true,
     },
     host: {
-      decided() {},
-      leaderLeft() {},
+      ...neutralHost,
       voterLeft: (id, isElected) => calls.push(`${id} ${isElected}`),
       membershipSeen: () => [calls.push('seen'), start()],
     },

@@ -91,12 +91,15 @@ export class OpenStore {
 /** A plain object with the store's methods, so that some can be replaced. */
 export function delegatingStore(store: KeyValueStore): KeyValueStore {
   return {
+    // A replaced `write` may keep the batch.
+    copiesBatches: false,
     get: (key) => store.get(key),
     scan: (range, limit) => store.scan(range, limit),
     prefetch: (keys, done) => store.prefetch(keys, done),
     write: (batch, options, done) => store.write(batch, options, done),
     openView: () => store.openView(),
     checkpoint: (zxid, done) => store.checkpoint(zxid, done),
+    exportFiles: (done) => store.exportFiles(done),
     statistics: () => store.statistics(),
     close: () => store.close(),
   }

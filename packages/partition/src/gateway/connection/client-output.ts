@@ -132,7 +132,7 @@ export class ClientOutput {
     writeInt32(bytes, start, request.type === OpCode.ping ? Xid.ping : request.xid)
     const { tracer } = this.#shared.front
     if (tracer !== undefined) request.zxid = readLong(bytes, start + zxidAt)
-    tracer?.replied?.(bytes, start, end)
+    tracer?.replied(bytes, start, end)
     if (this.#connection.isClickHouse) substituteErrors(bytes, start, end, request.type)
     // 0 and -1 stand for no zxid, as in the reply to an auth packet.
     if (readLong(bytes, start + zxidAt) > 0)

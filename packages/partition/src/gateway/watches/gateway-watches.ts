@@ -46,17 +46,13 @@ export class GatewayWatches implements WatchesView {
   }
 
   get pathsBySessionId(): WatchesView['pathsBySessionId'] {
-    return this.#bySessionId((connection) => [...dataPathsOf(connection)])
-  }
-
-  get lazyPathsBySessionId(): NonNullable<WatchesView['lazyPathsBySessionId']> {
     return this.#bySessionId(dataPathsOf)
   }
 
   get sessionIdsByPath(): WatchesView['sessionIdsByPath'] {
     if (this.#shared !== undefined) return sessionIdsByPath(this.#shared)
     return [...this.pathsBySessionId].flatMap(([id, paths]) =>
-      paths.map((path) => [path, [id]] as const),
+      Array.from(paths, (path) => [path, [id]] as const),
     )
   }
 

@@ -130,7 +130,7 @@ class IncomingLink implements PeerLinkListener {
 }
 
 /** A link whose peer has stated its server ID. */
-class ClaimedLink implements Required<PeerLink> {
+class ClaimedLink implements PeerLink {
   readonly remoteAddress: string | undefined
   readonly #link: PeerLink
   readonly #serverId: number

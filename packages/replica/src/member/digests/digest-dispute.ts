@@ -182,13 +182,13 @@ export class DigestDispute {
   }
 
   /** The same store, but its snapshots for other servers wait while the tree is in doubt. */
-  guard(store: SnapshotStore): Required<SnapshotStore> {
+  guard(store: SnapshotStore): SnapshotStore {
     return {
       receiveState: (zxid) => store.receiveState(zxid),
       get acceptsStoreFiles() {
-        return store.acceptsStoreFiles === true
+        return store.acceptsStoreFiles
       },
-      openFileImage: (ready) => (this.#admitSnapshot() ? store.openFileImage?.(ready) : undefined),
+      openFileImage: (ready) => (this.#admitSnapshot() ? store.openFileImage(ready) : undefined),
       openImage: (ready) => {
         if (this.#admitSnapshot()) return store.openImage(ready)
         let opening: Appointment = { cancel: () => void this.#heldSnapshots.delete(open) }

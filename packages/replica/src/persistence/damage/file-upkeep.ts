@@ -72,7 +72,7 @@ export class FileUpkeep {
   loaded({ reports }: Recovery): void {
     for (const report of reports) {
       if (report.type === 'snapshotFailed') this.unloadable.paths.add(report.file)
-      this.#options.reported?.(report)
+      this.#options.reported(report)
     }
   }
 
@@ -91,7 +91,7 @@ export class FileUpkeep {
     if (this.#hasReported) return
     this.#hasReported = true
     this.#options.after?.(reportIntervalMs, () => (this.#hasReported = false))
-    this.#options.report?.({
+    this.#options.report({
       level: 'error',
       code: 'DIRECTORY_UNWRITABLE',
       message: `Cannot create a data file (${error.message}). The server continues with its open files, and will try again. If its files were deleted, a restart would lose the data: keep it running, and follow the advice of "quorate status".`,

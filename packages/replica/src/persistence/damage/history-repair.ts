@@ -64,7 +64,7 @@ export class HistoryRepair {
     const reason = evidence.message
     this.#note ??= { reason, number: this.count + 1, isSetAside: false }
     this.#isStoreLost = evidence instanceof StoreUnusableError
-    this.#options.report?.({
+    this.#options.report({
       level: 'error',
       code: this.#isStoreLost ? 'STORE_LOST' : 'DATA_DAMAGED',
       message: `This server cannot trust its data: ${reason}. It keeps its files, and neither votes nor serves clients until a leader that has a quorum without it has repaired it. Keep the other servers running. If they have lost their data too, run "quorate accept-loss".`,
@@ -144,7 +144,7 @@ export class HistoryRepair {
     const { count } = this
     const advice =
       count > 1 ? ` It has been repaired ${count} times, so its disk is probably failing.` : ''
-    this.#options.report?.({
+    this.#options.report({
       level: count > 1 ? 'warn' : 'info',
       code: this.#isStoreLost ? 'STORE_REPAIRED' : 'DATA_REPAIRED',
       message: `This server has the leader's data, and resumes its role. Its previous logs and snapshots are kept as damaged.${count}.* in their folders.${advice}`,

@@ -204,7 +204,7 @@ export class MarkManager {
     if (error !== undefined && !this.#isFailing) {
       codeProbe('history.mark-not-written')
       const message = `Cannot write the file ${durableMarkName} in dataDir (${error.message}), so the loss of recent transactions could go unnoticed. Check the disk and the file's permissions.`
-      this.#options.report?.({ level: 'error', code: 'MARK_NOT_WRITTEN', message })
+      this.#options.report({ level: 'error', code: 'MARK_NOT_WRITTEN', message })
     }
     this.#isFailing = error !== undefined
   }

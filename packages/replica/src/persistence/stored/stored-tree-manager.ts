@@ -42,8 +42,7 @@ type StoredOptions = DiskHistoryOptions & StoreLocation & { readonly store: Stor
 export class StoredTreeManager implements TreeManager {
   readonly isTreeKept = false
   flusher: StoreFlusher | undefined
-  /** Undefined if the store's files cannot be copied. */
-  readonly files: FileTransfers | undefined
+  readonly files: FileTransfers
   readonly #options: StoredOptions
   readonly #directories: HistoryLogOptions
   readonly #host: FlusherHost
@@ -68,7 +67,7 @@ export class StoredTreeManager implements TreeManager {
     this.#loads = new HistoryLoadPacer(options)
     this.#host = {
       ...host,
-      isTransferring: () => host.isTransferring() || this.files?.isSending === true,
+      isTransferring: () => host.isTransferring() || this.files.isSending,
       flushed: (checkpointZxid) => {
         host.flushed(checkpointZxid)
         this.#flushed(checkpointZxid)
@@ -79,7 +78,6 @@ export class StoredTreeManager implements TreeManager {
         host.failed(error)
       },
     }
-    if (options.store.directory.importFiles === undefined) return
     this.files = new FileTransfers(options, {
       source: () => this.flusher && { open: this.#open!, flusher: this.flusher },
       failed: (error) => this.#host.failed(error),
@@ -115,7 +113,7 @@ export class StoredTreeManager implements TreeManager {
       if (isMigrated) {
         const zxid = result.snapshotZxid!
         const message = `Converted the snapshot at zxid 0x${formatZxid(zxid)} to a store, and removed the snapshots.`
-        options.report?.({ level: 'info', code: 'STORE_MIGRATED', message, fields: { zxid } })
+        options.report({ level: 'info', code: 'STORE_MIGRATED', message, fields: { zxid } })
       }
       this.#open = open
       this.#startFlushing(open, result.replayedCount)
@@ -154,7 +152,7 @@ export class StoredTreeManager implements TreeManager {
 
   adoptReceived(done: Done): void {
     const open = this.#open!
-    if (this.files !== undefined) this.files.isAccepting = true
+    this.files.isAccepting = true
     adoptStore(this.#options, open, (error) => {
       if (error === undefined && !this.#isAbandoned) this.#startFlushing(open, 0)
       done(error)
@@ -183,7 +181,7 @@ export class StoredTreeManager implements TreeManager {
       if (error !== undefined || this.#isAbandoned) return done(error)
       const zxid = open.tree.lastZxid
       const message = `Installed a copy of another server's store at zxid 0x${formatZxid(zxid)}.`
-      this.#options.report?.({ level: 'info', code: 'STORE_COPIED', message, fields: { zxid } })
+      this.#options.report({ level: 'info', code: 'STORE_COPIED', message, fields: { zxid } })
       this.#startFlushing(open, 0)
       done()
     })
@@ -236,10 +234,10 @@ export class StoredTreeManager implements TreeManager {
   }
 
   #flushed(zxid: Zxid | undefined): void {
-    this.#options.storeFlushed?.()
+    this.#options.storeFlushed()
     if (zxid === undefined) return
     const message = `Saved a checkpoint of the store at zxid 0x${formatZxid(zxid)}.`
-    this.#options.report?.({ level: 'info', code: 'CHECKPOINT_SAVED', message, fields: { zxid } })
+    this.#options.report({ level: 'info', code: 'CHECKPOINT_SAVED', message, fields: { zxid } })
     this.#options.checkpointSaved?.()
   }
 

@@ -1,7 +1,6 @@
 /** One client's socket: sniffs its first bytes, then hands everything to the replica. */
 import type { FourLetterWord } from '@quorate/config/admin/words'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
-import type { Complete } from '@quorate/protocol/complete'
 import type { ClientLink } from '@quorate/replica/driver-port'
 import { progressed } from '../../event-loop/progress.ts'
 import { argumentLength } from '../../four-letter-words/word.ts'
@@ -44,7 +43,7 @@ const longestOpening = 4 + 8
 /** A connection with more unsent output than this is destroyed on close instead of flushed. */
 const unsentBytesMax = 16 * 1_048_576
 
-export class SocketLink<C> implements Complete<Omit<ClientLink, 'lane'>>, SocketListener {
+export class SocketLink<C> implements ClientLink, SocketListener {
   readonly remoteAddress: string
   readonly remotePort: number
   /** When the socket was accepted, on the monotonic clock. */

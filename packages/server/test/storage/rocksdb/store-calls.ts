@@ -68,7 +68,7 @@ function resultOf<T>(
 }
 
 export async function exportPieces(store: KeyValueStore): Promise<FilePiece[]> {
-  const files = await resultOf<ExportedFiles>((done) => store.exportFiles!(done))
+  const files = await resultOf<ExportedFiles>((done) => store.exportFiles(done))
   store.close()
   const pieces: FilePiece[] = []
   for (let piece; (piece = await resultOf<FilePiece | undefined>((done) => files.read(done)));)
@@ -81,7 +81,7 @@ export async function importPieces(
   directory: StoreDirectory,
   pieces: readonly FilePiece[],
 ): Promise<KeyValueStore> {
-  const files = directory.importFiles!()
+  const files = directory.importFiles()
   try {
     await Promise.all(pieces.map((piece) => finished((done) => files.write(piece, done))))
     return await resultOf<KeyValueStore>((done) => files.open(done))

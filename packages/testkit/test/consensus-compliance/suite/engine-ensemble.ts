@@ -12,7 +12,10 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
  * The suite's side of one server. The adapter forwards the engine's host calls to it, and
  * implements `requestTurnEnd` itself.
  */
-export type EngineHost = Omit<ConsensusHost, 'requestTurnEnd'>
+export type EngineHost = Pick<
+  ConsensusHost,
+  'leadingStarted' | 'learningStarted' | 'termEnded' | 'membershipChanged'
+>
 
 /** The ensemble that a case asks the adapter to create. */
 export interface EnsemblePlan {

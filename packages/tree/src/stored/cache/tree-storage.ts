@@ -287,6 +287,6 @@ export class TreeStorage {
     this.#storedZxid = zxid
     this.#flushes++
     this.#flushedBytes += batch.bytes
-    if (this.#store.copiesBatches === true && !this.#shared.has(batch)) this.#encoded.reuse(batch)
+    if (this.#store.copiesBatches && !this.#shared.has(batch)) this.#encoded.reuse(batch)
   }
 }

@@ -74,8 +74,8 @@ export interface ExportedFiles {
 }
 
 export interface KeyValueStore extends KeyValueReader {
-  /** Whether the caller may reuse the memory of `batch.changes()` after a successful write. Default false. */
-  readonly copiesBatches?: boolean
+  /** Whether the caller may reuse the memory of `batch.changes()` after a successful write. */
+  readonly copiesBatches: boolean
   /** Reads keys without blocking. `values` has one element for each key, as `get` returns it at some moment before the callback. */
   prefetch(
     keys: readonly Uint8Array[],
@@ -98,7 +98,7 @@ export interface KeyValueStore extends KeyValueReader {
    * Captures the files that hold every completed write, for `StoreDirectory.importFiles` on another server. No write may be in flight
    * until the callback. The caller closes the files.
    */
-  exportFiles?(done: (error: Error | undefined, files?: ExportedFiles) => void): void
+  exportFiles(done: (error: Error | undefined, files?: ExportedFiles) => void): void
   /** Checks all data against its checksums, faster than a scan would. After each short step it yields the fraction that is done. */
   verify?(): Generator<number, void>
   statistics(): StoreStatistics

@@ -18,8 +18,8 @@ export interface ImportedFiles {
 }
 
 export interface StoreDirectory {
-  /** Names the format of the stores' files. Two directories with the same name can exchange files. Absent without `importFiles`. */
-  readonly fileFormat?: string
+  /** Names the format of the stores' files. Two directories with the same name can exchange files. */
+  readonly fileFormat: string
   /** Whether there is a current store, damaged or not. */
   hasStore(): boolean
   /**
@@ -30,7 +30,7 @@ export interface StoreDirectory {
   /** Creates an empty store beside the current one, which stays usable. */
   create(): KeyValueStore
   /** Like {@link create}, for a store whose files come from `KeyValueStore.exportFiles`. */
-  importFiles?(): ImportedFiles
+  importFiles(): ImportedFiles
   /**
    * Makes a store from {@link create} the current one, atomically and durably. Its last write must have been durable. It stays open.
    * The previous store is closed and removed with its checkpoints, which may belong to another history.

@@ -18,7 +18,7 @@ export interface FileImageParts {
   readonly closed: () => void
 }
 
-export class FileImage implements Required<Omit<StateImage, 'writeNextOfTail'>> {
+export class FileImage implements StateImage {
   readonly zxid: Zxid
   readonly #parts: Omit<FileImageParts, 'batches'>
   /** The changes that remain to be sent, newest first. */

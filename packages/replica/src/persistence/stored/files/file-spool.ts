@@ -107,7 +107,7 @@ export class FileSpool {
 
   #write(piece: FilePiece): void {
     const { length } = piece.bytes
-    this.#files ??= this.#parts.location.store.directory.importFiles!()
+    this.#files ??= this.#parts.location.store.directory.importFiles()
     this.queuedBytes += length
     this.#writeCount++
     this.#files.write(piece, (error) => {

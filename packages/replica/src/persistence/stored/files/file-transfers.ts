@@ -54,7 +54,7 @@ export class FileTransfers {
   /** @param openSnapshot called instead of `ready` if the files cannot be exported */
   openImage(ready: (image: StateImage) => void, openSnapshot: () => Appointment): Appointment {
     const source = this.#host.source()
-    if (source?.open.store.exportFiles === undefined) return openSnapshot()
+    if (source === undefined) return openSnapshot()
     const { open, flusher } = source
     let isCancelled = false
     let snapshot: Appointment | undefined
@@ -62,12 +62,12 @@ export class FileTransfers {
       if (isCancelled || this.#host.source()?.open !== open) return files?.close()
       if (files !== undefined) return ready(this.#imageOf(open, files))
       const message = `Cannot export the files of the store (${error?.message}). Sending a snapshot instead.`
-      this.#options.report?.({ level: 'warn', code: 'STORE_COPY_FAILED', message })
+      this.#options.report({ level: 'warn', code: 'STORE_COPY_FAILED', message })
       snapshot = openSnapshot()
     }
     flusher.betweenWrites((resume) => {
       if (isCancelled) return resume()
-      open.store.exportFiles!((error, files) => {
+      open.store.exportFiles((error, files) => {
         try {
           exported(error, files)
         } catch (thrown) {
@@ -87,7 +87,7 @@ export class FileTransfers {
   }
 
   #imageOf({ tree, storage }: OpenStore, files: ExportedFiles): FileImage {
-    this.#options.imageOpening?.()
+    this.#options.imageOpening()
     this.#imageCount++
     return new FileImage({
       format: this.#format,

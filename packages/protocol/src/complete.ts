@@ -1,2 +1,0 @@
-/** `Required<T>` for members that may be undefined. */
-export type Complete<T> = T & Record<keyof T, unknown>
