@@ -101,9 +101,12 @@ test('the bundles carry the licences of the libraries that they contain', () => 
       .filter((file) => file.endsWith(extension))
       .map((file) => installedText(`${folder}/${file}`))
       .flatMap((code) => code.match(/(?<=^\/\/ node_modules\/)(?:@[^/]+\/)?[^/]+/gm) ?? [])
-    assert.notDeepEqual(libraries, [], folder)
     for (const name of libraries) assert.ok(licenses.includes(` ${name} `), `${folder}: ${name}`)
   }
+  assert.match(
+    installedText('quorate/packages/cli/dist/bundle/THIRD-PARTY-LICENSES'),
+    / commander /,
+  )
 })
 
 test('no tarball makes npm ask a registry for a Quorate package', () => {

@@ -82,7 +82,7 @@ const removals: Readonly<Record<string, Removal>> = {
 const extendedPages = new Map(releasedPages)
 for (const [page, anchor, added] of Object.values(removals))
   extendedPages.set(page, extendedPages.get(page)!.replace(anchor, anchor + added))
-const extendedReport = `${releasedReport}\n        OldQueue,\n    oldKill(): void;\n        Undocumented,\n`
+const extendedReport = `${releasedReport}\n        OldQueue,\n        Undocumented,\nclass TestMember {\n    oldKill(): void;\n}\n`
 const addedBreaks = (await breaksOf(extendedPages, extendedReport)).filter(
   ({ terms }) => !realBreaks.some((real) => real.terms.join() === terms.join()),
 )

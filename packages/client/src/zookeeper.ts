@@ -108,10 +108,13 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   readonly #streams = new Set<OpenStream>()
   readonly #isView: boolean
 
+  /** For {@link chroot}, whose view shares the session. @internal */
+  constructor(origin: ViewOrigin, options: ZooKeeperOptions<C>, world: World)
   /**
-   * @param origin a connect string such as `host1:2181,host2:2181/chroot`. {@link chroot} passes a shared session instead.
+   * @param connectString the servers and an optional chroot, such as `host1:2181,host2:2181/app`
    * @throws ZooKeeperError `BadArguments` if the connect string or an option is invalid
    */
+  constructor(connectString: string, options: ZooKeeperOptions<C>, world: World)
   constructor(origin: string | ViewOrigin, options: ZooKeeperOptions<C>, world: World) {
     clientOptions.check(options, 'ZooKeeper', world)
     this.#world = world
