@@ -2,6 +2,7 @@
  * The generated parts of docs/reference/command-line.md, from the declarations of the commands. A command that needs no further text
  * has no region of its own, and appears in the region "other commands". What commands share is described once.
  */
+import { slug } from 'github-slugger'
 import type { Command } from '../packages/cli/src/arguments/command.ts'
 import {
   exitCodesOf,
@@ -13,7 +14,6 @@ import { quorate } from '../packages/cli/src/commands.ts'
 import { securityGroup, securityOptions } from '../packages/cli/src/connection/connection-flags.ts'
 import { exitCodesWith } from '../packages/cli/src/scripting/script-error.ts'
 import type { GeneratedRegion } from './generated-region.ts'
-import { slugOf } from './markdown-links.ts'
 import { readText } from './repository.ts'
 
 const page = 'docs/reference/command-line.md'
@@ -128,7 +128,7 @@ function exitCodeLine(syntax: Syntax<unknown>): string {
 }
 
 function link(command: string): string {
-  return `[\`${command}\`](#quorate-${slugOf(command)})`
+  return `[\`${command}\`](#quorate-${slug(command)})`
 }
 
 function fenced(text: string): string {

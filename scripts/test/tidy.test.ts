@@ -1,5 +1,8 @@
 /** Checks of the repository as a whole: what no compiler or linter looks at. */
 import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { logCodes } from '@quorate/consensus/log-codes/log-codes'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
@@ -7,8 +10,15 @@ import { allSyntaxes } from '../generate-command-line.ts'
 import { allErrorCodeFamilies } from '../generate-errors.ts'
 import { replaceRegion } from '../generated-region.ts'
 import { generatedRegions } from '../generated-regions.ts'
-import { anchorsOf, brokenLinks } from '../markdown-links.ts'
-import { exists, filesBelow, readText, packageNames, sourceFiles } from '../repository.ts'
+import { linksOf } from '../markdown-links.ts'
+import {
+  exists,
+  filesBelow,
+  readText,
+  packageNames,
+  rootDirectory,
+  sourceFiles,
+} from '../repository.ts'
 import { codeLineCount } from '../source-lines.ts'
 import { unreachedFiles } from '../source-graph.ts'
 
@@ -229,29 +239,24 @@ test('the manual has at most 36,000 words outside its reference, internals and d
 })
 
 test('links between pages lead to existing files and headings', () => {
-  const broken = pages
-    .filter((page) => exists(page))
-    .flatMap((page) => brokenLinks(page, readText(page)))
-  assert.deepEqual(broken, [])
+  const remark = join(rootDirectory, 'node_modules/remark-cli/cli.js')
+  const args = ['--use', 'validate-links=repository:false', '--frail', '--quiet', '--no-stdout']
+  const { status, stderr } = spawnSync(process.execPath, [remark, ...args, ...pages], {
+    cwd: rootDirectory,
+    encoding: 'utf8',
+  })
+  assert.equal(status, 0, stderr)
 })
 
-test('the link check reports missing files, missing headings and directories', () => {
-  const text = [
-    '# Title',
-    '[a](#title) [b](#absent) [c](reference/glossary.md#glossary) [d](reference/glossary.md#absent)',
-    '[e](absent.md) [f](https://example.org/#absent) [g](../package.json#L1) [h](reference)',
-  ].join('\n')
-  assert.deepEqual(brokenLinks('docs/page.md', text), [
-    'docs/page.md → #absent',
-    'docs/page.md → reference/glossary.md#absent',
-    'docs/page.md → absent.md',
-    'docs/page.md → reference',
-  ])
-})
-
-test('headings get the anchors that GitHub gives them', () => {
-  const text = '# 1. Use `zoo.cfg`, now\n```sh\n# comment\n```\n## [A](b.md) c\n## A c\n'
-  assert.deepEqual([...anchorsOf(text)], ['1-use-zoocfg-now', 'a-c', 'a-c-1'])
+test('no link leads to a directory, which the site cannot publish', () => {
+  const directories = pages.flatMap((page) =>
+    linksOf(readText(page))
+      .filter((link) => !link.startsWith('#'))
+      .map((link) => join(rootDirectory, dirname(page), link.split('#')[0]!))
+      .filter((target) => statSync(target, { throwIfNoEntry: false })?.isDirectory())
+      .map((target) => `${page} → ${target}`),
+  )
+  assert.deepEqual(directories, [])
 })
 
 /** The numbers behind `ZOOKEEPER-`, of lists such as "ZOOKEEPER-335, 1081" as well. */

@@ -1,8 +1,9 @@
 /** Publishes the repository's Markdown pages where they are, so that each reads the same in the repository and on the site. */
 import { copyFileSync, mkdirSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
+import { slug } from 'github-slugger'
 import { defineConfig, type MarkdownRenderer } from 'vitepress'
-import { brokenLinks, linksOf, slugOf } from '../../scripts/markdown-links.ts'
+import { linksOf } from '../../scripts/markdown-links.ts'
 import { readText, rootDirectory } from '../../scripts/repository.ts'
 import { sidebar } from './sidebar.ts'
 
@@ -18,10 +19,7 @@ const forContributors =
 const pages = new Set(['README.md'])
 const attachments = new Set<string>()
 for (const page of pages) {
-  const text = readText(page)
-  const broken = brokenLinks(page, text)
-  if (broken.length > 0) throw new Error(`Fix these broken links:\n${broken.join('\n')}`)
-  for (const link of linksOf(text)) {
+  for (const link of linksOf(readText(page))) {
     const target = posix.join(posix.dirname(page), link.split('#')[0])
     if (isAttachment(link)) attachments.add(target)
     else if (target.endsWith('.md')) pages.add(target)
@@ -55,9 +53,13 @@ export default defineConfig({
   outDir: 'dist',
   cacheDir: 'node_modules/.cache',
   rewrites: withIndex,
-  // VitePress does not know about the attachments, whose links are checked above.
+  // VitePress does not know about the attachments, and copying a missing one fails below.
   ignoreDeadLinks: [/^https?:\/\/localhost/, /\.txt$/],
-  markdown: { anchor: { slugify: slugOf }, attrs: { disable: true }, config: adaptMarkdown },
+  markdown: {
+    anchor: { slugify: (heading) => slug(heading.trim()) },
+    attrs: { disable: true },
+    config: adaptMarkdown,
+  },
   themeConfig: {
     logo: '/logo.svg',
     nav: [
