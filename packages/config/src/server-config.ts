@@ -76,21 +76,21 @@ export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSe
   readonly clientTcpKeepAlive: boolean
   readonly sessionlessTimeoutMs: number
   readonly fourLetterWords: ReadonlySet<string> | 'all'
-  /** Those of `csnp`, `rqld` and `ydld` that the whitelist names. `'all'` does not include the others. Default: none. */
-  readonly keeperControlWords?: readonly string[]
+  /** Those of `csnp`, `rqld` and `ydld` that the whitelist names. `'all'` does not include the others. */
+  readonly keeperControlWords: readonly string[]
   readonly juteMaxBuffer: number
-  /** `multiRead.maxOps`; 0 or less: no limit. If absent, the key's default applies. */
-  readonly multiReadOperationsMax?: number
-  /** `multiRead.maxResponseBytes`; 0 or less: no limit. If absent, the key's default applies. */
-  readonly multiReadBytesMax?: number
+  /** `multiRead.maxOps`; 0 or less: no limit. */
+  readonly multiReadOperationsMax: number
+  /** `multiRead.maxResponseBytes`; 0 or less: no limit. */
+  readonly multiReadBytesMax: number
   readonly globalOutstandingLimit: number
   readonly outstandingBytesMax: number
-  /** `quorate.slowRequestMs`; 0 turns the log event off. If absent, the key's default applies. */
-  readonly slowRequestMs?: number
+  /** `quorate.slowRequestMs`; 0 turns the log event off. */
+  readonly slowRequestMs: number
   /** `quorate.traces.endpoint`. It may contain credentials. */
   readonly tracesEndpoint?: string
-  /** `quorate.longWatchPathBytes`. If absent, the key's default applies. */
-  readonly longWatchPathBytesMax?: number
+  /** `quorate.longWatchPathBytes` */
+  readonly longWatchPathBytesMax: number
   /** `quorate.memoryBytesMax`. Default: the container's limit, or the machine's memory. */
   readonly memoryBytesMax?: number | undefined
   /** 0: no such limit. */
@@ -99,8 +99,8 @@ export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSe
   readonly throttledOpWaitMs: number
   readonly connectionThrottle: ConnectionThrottleOptions
   readonly enforceQuota: boolean
-  /** `quorate.keeperApi`. Default: false. */
-  readonly keeperApi?: boolean
+  /** `quorate.keeperApi` */
+  readonly keeperApi: boolean
   /** `quorate.zone` */
   readonly zone?: string | undefined
   readonly reconfigEnabled: boolean
@@ -110,13 +110,13 @@ export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSe
   readonly containerMaxNeverUsedIntervalMs: number
   /** `java.security.auth.login.config` */
   readonly jaas?: JaasSource | undefined
-  readonly clientSasl?: ClientSaslConfig
-  readonly kerberos?: KerberosConfig
+  readonly clientSasl: ClientSaslConfig
+  readonly kerberos: KerberosConfig
   readonly logLevel: string
   /** `quorate.logFormat`. If absent, the destination of the log decides. */
   readonly logFormat?: string
-  /** `quorate.drainTimeout`. If absent, the key's default applies. */
-  readonly drainTimeoutMs?: number
+  /** `quorate.drainTimeout` */
+  readonly drainTimeoutMs: number
   /** Absent: the load is not measured. A standalone server ignores it. */
   readonly autoscale?: LoadPolicy
   /** Absent: the tree is not partitioned. */

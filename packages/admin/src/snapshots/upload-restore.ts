@@ -121,7 +121,7 @@ async function receive(
 
 /** Undefined for a server that holds its tree in memory. The running server uses its own budget, so this store gets a small one. */
 function scratchStoreFor({ config }: AdminContext): ScratchStore | undefined {
-  if (config.storage?.mode !== 'rocksdb') return undefined
+  if (config.storage.mode !== 'rocksdb') return undefined
   removeScratchStores(config.dataDir)
   return new ScratchStore(config.dataDir, config.storage.cacheBytes / 4)
 }

@@ -45,7 +45,7 @@ function clientSection(sources: SecuritySources): JaasSection | undefined {
   const location = sources.property('java.security.auth.login.config')
   if (location === undefined || !sources.switch('zookeeper.sasl.client', true)) return undefined
   const file = readJaasFile(location, sources.properties)
-  for (const warning of file.warnings ?? []) sources.warn(warning)
+  for (const warning of file.warnings) sources.warn(warning)
   const name = sources.property('zookeeper.sasl.clientconfig')
   if (name !== undefined || file.sections.has('Client')) return jaasSection(file, name ?? 'Client')
   sources.warn(`The JAAS file ${file.path} has no section "Client", so SASL is not used.`)

@@ -37,7 +37,7 @@ export class ShadowRun {
   constructor(parts: RunParts) {
     this.#parts = parts
     this.#sampler = new ReadSampler(parts.seen)
-    this.#review = new TreeReview(parts.seen, parts.config.aclSchemes!)
+    this.#review = new TreeReview(parts.seen, parts.config.aclSchemes)
   }
 
   replicaOptions(): ShadowReplicaOptions {

@@ -32,9 +32,9 @@ export function shadowConfigOf(
     readFile: (path) =>
       basename(path) === 'myid' && !existsSync(path) ? String(memberId) : readTextFile(path),
   })
-  const { ensemble, aclSchemes = [] } = config
+  const { ensemble, aclSchemes } = config
   if (ensemble === undefined) throw unsupported('The settings are those of a standalone server')
-  if (config.partitions !== undefined || (ensemble.consensus ?? 'zab') !== 'zab')
+  if (config.partitions !== undefined || ensemble.consensus !== 'zab')
     throw unsupported('The settings have quorate.partitions or another quorate.consensus')
   for (const { level, code, message } of notices)
     if (level !== 'info' && (isGiven || code !== 'CONFIG_VOTER_COUNT'))

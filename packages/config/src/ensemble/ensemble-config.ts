@@ -23,8 +23,8 @@ export interface EnsembleConfig {
   readonly serverId: number
   /** Set at the start of a server that has joined or bootstrapped. */
   readonly identity?: MemberIdentity
-  /** `quorate.consensus`. Default: `zab`. */
-  readonly consensus?: ConsensusName
+  /** `quorate.consensus` */
+  readonly consensus: ConsensusName
   /** `quorate.clusterId`: the ensemble that the data directory must belong to. Default: any. */
   readonly clusterId?: string | undefined
   readonly zab: Omit<ZabOptions, 'serverId' | 'tickTimeMs' | 'isDiskless'>
@@ -46,8 +46,8 @@ export interface EnsembleConfig {
   readonly leaderServes: boolean
   /** `quorate.leaderZone`, and whether this server is in it. Default: none. */
   readonly leaderZone?: { readonly name: string; readonly isOwn: boolean }
-  /** Whether client connections are kept through a leader change. Default true. */
-  readonly holdsConnections?: boolean
+  /** Whether client connections are kept through a leader change. */
+  readonly holdsConnections: boolean
   /** Whether servers may have several addresses. */
   readonly isMultiAddressEnabled: boolean
   /** Default: the peer ports are plaintext. */
@@ -68,7 +68,10 @@ const commitLogCountMin = 500
 /** The ensemble settings that do not depend on this server's ID. */
 export type EnsembleOptions = Omit<EnsembleConfig, 'serverId' | 'membershipFiles'>
 
-export function ensembleOptionsOf(settings: Settings, joining?: JoinConfig): EnsembleOptions {
+export function ensembleOptionsOf(
+  settings: Settings,
+  joining: JoinConfig | undefined,
+): Omit<EnsembleOptions, 'consensus'> {
   const sasl = peerSaslConfigOf(settings)
   const peerTls = peerTlsOf(settings)
   const zone = zoneOf(settings, 'quorate.leaderZone')

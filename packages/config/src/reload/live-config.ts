@@ -7,12 +7,12 @@ import { type RetentionSettings, retentionOf } from '../storage/storage-config.t
 /** `ServerConfig` describes the fields. */
 export interface LiveConfig
   extends RetentionSettings, ReturnType<typeof whitelistOf>, ReturnType<typeof backupOf> {
-  readonly drainTimeoutMs?: number
+  readonly drainTimeoutMs: number
   readonly fsyncWarningMs: number
   readonly logLevel: string
   readonly maxClientCnxns: number
   readonly maxCnxns: number
-  readonly slowRequestMs?: number
+  readonly slowRequestMs: number
 }
 
 /** Does no I/O. @throws ConfigError */

@@ -10,12 +10,12 @@ export interface KerberosConfig {
   readonly kdc?: string | undefined
   /** `security.auth_to_local`. Undefined: the rule `DEFAULT`. */
   readonly rules?: string | undefined
-  readonly removesHost?: boolean
-  readonly removesRealm?: boolean
+  readonly removesHost: boolean
+  readonly removesRealm: boolean
   /** Whether the principals of servers contain the canonical names of the hosts in the `server.N` lines. */
-  readonly canonicalizesHostNames?: boolean
+  readonly canonicalizesHostNames: boolean
   /** Whether the server refuses to start without a default realm. */
-  readonly requiresDefaultRealm?: boolean
+  readonly requiresDefaultRealm: boolean
 }
 
 export function kerberosConfigOf(settings: Settings): KerberosConfig {

@@ -15,17 +15,17 @@ import { bareValue } from '../values/value-decoration.ts'
 /** The part of `ServerConfig` that concerns access. */
 export interface SecurityConfig {
   readonly skipAcl: boolean
-  /** `quorate.history.allowAnonymous`. Default: false. */
-  readonly allowsAnonymousHistory?: boolean
+  /** `quorate.history.allowAnonymous` */
+  readonly allowsAnonymousHistory: boolean
   readonly isDigestAuthEnabled: boolean
-  /** The hash of the digest scheme, as `node:crypto` names it. Default: `sha1`. */
-  readonly digestAlgorithm?: string
+  /** The hash of the digest scheme, as `node:crypto` names it. */
+  readonly digestAlgorithm: string
   readonly superDigest: string | undefined
   /** `quorate.adminPasswordFile`. Absent if `superDigest` is set. */
   readonly adminPasswordFile?: string
   readonly enforceAuthSchemes: readonly string[]
-  /** The schemes that a new ACL may name besides `world` and `auth`. Default: `digest` and `ip`. */
-  readonly aclSchemes?: ReadonlySet<string> | undefined
+  /** The schemes that a new ACL may name besides `world` and `auth`. */
+  readonly aclSchemes: ReadonlySet<string>
   /** The certificate subject of the superuser. */
   readonly x509SuperUser?: string | undefined
   /** The names that the `ensemble` scheme accepts; if empty, it accepts any. Default: the scheme is not offered. */

@@ -29,8 +29,8 @@ export interface TlsConfig {
   readonly verifiesServerHostname: boolean
   /** Whether the accepting side checks that the certificate names the host that connected. */
   readonly verifiesClientHostname: boolean
-  /** Whether a certificate may name an address by its reverse DNS name. Default: false. */
-  readonly allowsReverseDns?: boolean | undefined
+  /** Whether a certificate may name an address by its reverse DNS name. */
+  readonly allowsReverseDns: boolean
   readonly handshakeTimeoutMs: number
   /** How often the files are checked for changes. 0 turns reloading off. */
   readonly reloadIntervalMs: number

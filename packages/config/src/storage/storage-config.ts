@@ -11,8 +11,8 @@ export interface StorageConfig {
 
 /** The part of `ServerConfig` that concerns storage. */
 export interface StorageSettings {
-  /** `quorate.storage` and `quorate.storage.cacheMb`. Absent: the tree is kept in memory. */
-  readonly storage?: StorageConfig | undefined
+  /** `quorate.storage` and `quorate.storage.cacheMb` */
+  readonly storage: StorageConfig
   /** The `quorate.history` keys. */
   readonly history: { readonly bytesMax: number; readonly ageMsMax: number }
   readonly snapCount: number
@@ -25,10 +25,10 @@ export interface StorageSettings {
   readonly fsyncWarningMs: number
   /** 0: no purge. */
   readonly purgeIntervalMs: number
-  /** A purge runs early when it would free this much. 0 or absent: never. */
-  readonly purgeSizeBytes?: number
+  /** A purge runs early when it would free this much. 0: never. */
+  readonly purgeSizeBytes: number
   /** Whether `autopurge.purgeInterval` is set above 0, and is not merely the default. */
-  readonly isPurgeRequested?: boolean
+  readonly isPurgeRequested: boolean
   readonly snapRetainCount: number
   readonly digestEnabled: boolean
   /** `snapshot.compression.method` */

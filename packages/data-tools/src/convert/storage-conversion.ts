@@ -121,7 +121,7 @@ async function migrate(
   let stores: ReturnType<typeof treeStoresOf>
   try {
     stores = treeStoresOf(
-      { ...config, storage: { ...config.storage!, mode: storage } },
+      { ...config, storage: { ...config.storage, mode: storage } },
       {},
       toolDisk,
     )

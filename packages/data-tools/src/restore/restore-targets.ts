@@ -135,7 +135,7 @@ function readTarget(configFile: string, id: number | undefined, directory?: stri
   const server = {
     configFile,
     hasExtendedTypes: config.extendedTypesEnabled,
-    storeBudgetBytes: config.storage?.mode === 'rocksdb' ? config.storage.cacheBytes : undefined,
+    storeBudgetBytes: config.storage.mode === 'rocksdb' ? config.storage.cacheBytes : undefined,
     dataDir: config.dataDir,
     dataLogDir: config.dataLogDir,
   }
@@ -153,7 +153,7 @@ function memberOf({
   const { committed, lastSeen } = stored
   const member = {
     id: ensemble.serverId,
-    engine: ensemble.consensus ?? 'zab',
+    engine: ensemble.consensus,
     clusterId: ensemble.clusterId,
     memberIds: [...committed.memberById.keys()].toSorted((a, b) => a - b),
     membershipEpoch: epochOf(Math.max(committed.version, lastSeen.version)),

@@ -19,7 +19,7 @@ import { type JaasSection, kerberosModuleOf } from '../sasl/jaas.ts'
  */
 export function openKerberosServer(
   section: JaasSection,
-  config: KerberosConfig = {},
+  config: KerberosConfig,
 ): Promise<() => SaslServer> {
   return inSection(section, () => {
     const { principal, usesKeytab, keytab } = loginOptionsOf(section)
@@ -39,7 +39,7 @@ export function openKerberosServer(
  */
 export function openKerberosClient(
   section: JaasSection,
-  config: KerberosConfig = {},
+  config: KerberosConfig,
 ): Promise<(servicePrincipal: string) => SaslClient> {
   return inSection(section, async () => {
     const login = await checkedClientLogin(section, config)

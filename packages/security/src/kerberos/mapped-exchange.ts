@@ -41,7 +41,7 @@ function dependsOnDefaultRealm({
   removesRealm,
 }: KerberosConfig): boolean {
   if (!rules.includes('DEFAULT')) return false
-  return removesHost === true || removesRealm === true || /DEFAULT\s*RULE/.test(rules)
+  return removesHost || removesRealm || /DEFAULT\s*RULE/.test(rules)
 }
 
 function realmWarning({ realm, problem }: DefaultRealm): string | undefined {

@@ -25,7 +25,7 @@ export const quorumService: SaslService = {
 export async function openPeerSasl(
   config: PeerSaslConfig,
   { jaas, kerberos }: ServerConfig,
-  live?: LiveJaas,
+  live: LiveJaas | undefined,
 ): Promise<PeerAuthenticator> {
   if (jaas === undefined) {
     throw new ConfigError(
@@ -57,7 +57,7 @@ export async function openPeerSasl(
 async function openLearner(
   section: JaasSection,
   servicePrincipal: string,
-  kerberos: KerberosConfig | undefined,
+  kerberos: KerberosConfig,
   hostOf: PrincipalHostOf,
   live: LiveJaas | undefined,
 ): Promise<PeerLogins['newClient']> {
@@ -75,8 +75,8 @@ async function openLearner(
   return async (host) => newClient(servicePrincipalAt(servicePrincipal, await hostOf(host)))
 }
 
-async function principalHosts(kerberos: KerberosConfig | undefined): Promise<PrincipalHostOf> {
-  if (kerberos?.canonicalizesHostNames !== true) return (host) => Promise.resolve(host)
+async function principalHosts(kerberos: KerberosConfig): Promise<PrincipalHostOf> {
+  if (!kerberos.canonicalizesHostNames) return (host) => Promise.resolve(host)
   const { canonicalHostName } = await import('@quorate/gssapi/host-name')
   return (host) => canonicalHostName(host, hostResolver)
 }

@@ -16,7 +16,7 @@ export class HostAliases {
     names: NameService = hostResolver,
   ) {
     this.#names = names
-    this.allowsReverseDns = allowsReverseDns ?? false
+    this.allowsReverseDns = allowsReverseDns
   }
 
   /** Resolves to no aliases if the lookup fails. Concurrent calls for one host share a lookup. */

@@ -22,10 +22,9 @@ export function openJaas({ location, properties }: NonNullable<ServerConfig['jaa
 export async function openClientSasl(
   config: ServerConfig,
   log: LogSink,
-  live?: LiveJaas,
+  live: LiveJaas | undefined,
 ): Promise<SaslOptions | undefined> {
   const { jaas, kerberos, clientSasl: sasl, enforceAuthSchemes: enforced } = config
-  if (sasl === undefined) return undefined
   const warn = (message: string): void =>
     log.write({ level: 'warn', code: 'CONFIG_AUTH_UNUSABLE', message: printable(message) })
   const isRequired = enforced.length > 0 && enforced.every((scheme) => scheme === 'sasl')
@@ -35,7 +34,7 @@ export async function openClientSasl(
     return undefined
   }
   const { file } = live ?? openJaas(jaas)
-  for (const warning of file.warnings ?? []) warn(warning)
+  for (const warning of file.warnings) warn(warning)
   const name = sasl.sectionName ?? 'Server'
   if (!file.sections.has(name) && !isDemanded && hasOtherPurpose(file, sasl)) {
     if (sasl.hasProvider || !sasl.isFileUsedByPeers)
@@ -54,14 +53,14 @@ export async function openClientSasl(
   })
   const isDigest = kerberosModuleOf(section) === undefined
   // Apache ZooKeeper maps DIGEST-MD5 user names that have a realm too. By default, that leaves them unchanged.
-  const { rules, removesHost, removesRealm, requiresDefaultRealm } = kerberos ?? {}
+  const { rules, removesHost, removesRealm, requiresDefaultRealm } = kerberos
   const hasPrincipals =
     !isDigest || [...digestUsersOf(section).keys()].some((user) => user.includes('@'))
   const newExchange =
     !isDigest || rules !== undefined || removesHost || removesRealm || requiresDefaultRealm
       ? (await import('../kerberos/mapped-exchange.ts')).withMappedNames(
           newLogin,
-          kerberos ?? {},
+          kerberos,
           (message) => hasPrincipals && warn(message),
           isDigest ? identityByUser : undefined,
         )

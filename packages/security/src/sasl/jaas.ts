@@ -36,7 +36,7 @@ export interface JaasFile {
   readonly path: string
   readonly sections: ReadonlyMap<string, JaasSection>
   /** Sentences about lines that are probably not read as they were meant, such as pasted ones. They never quote the file. */
-  readonly warnings?: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 /** The Java system properties that `${name}` in a value refers to. */
@@ -136,7 +136,7 @@ class JaasParser {
     this.#properties = properties
   }
 
-  file(): JaasFile {
+  file(): Omit<JaasFile, 'warnings'> {
     const sections = new Map<string, JaasSection>()
     while (this.#next.kind !== 'end') {
       const section = this.#section()

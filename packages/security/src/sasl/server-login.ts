@@ -9,7 +9,7 @@ import type { LiveJaas } from './live-jaas.ts'
 export interface SaslServerOptions extends SaslService {
   /** Replaces the password of the DIGEST-MD5 user `super`, if the section has that user. */
   readonly superPassword?: string | undefined
-  readonly kerberos?: KerberosConfig | undefined
+  readonly kerberos: KerberosConfig
   readonly live?: LiveJaas | undefined
   /** The identity that a user has on the client port. Default: none. */
   readonly identityOf?: (user: string) => string

@@ -20,23 +20,14 @@ const aliases = new HostAliases(
 )
 
 /**
- * @param trusted receives the certificate with its chain, which Node hands out only once
+ * @param trusted receives the certificate without its chain, because reading that leaks memory: see `peerCertificateOf`
  * @returns the subject of the client's certificate, or undefined if it presented none and needs none
  * @throws Error with the reason for refusing the client
  */
-export function verifyClient(
+export async function verifyClient(
   socket: TLSSocket,
-  config: TlsConfig,
-  trusted?: (certificate: X509Certificate) => void,
-): Promise<string | undefined> {
-  return verifyClientLeaf(socket, config, () => trusted?.(socket.getPeerX509Certificate()!))
-}
-
-/** Like {@link verifyClient}, but `trusted` gets no chain, because reading it leaks memory: see `peerCertificateOf`. */
-export async function verifyClientLeaf(
-  socket: TLSSocket,
-  { clientAuth, verifiesClientHostname, allowsReverseDns = false }: TlsConfig,
-  trusted?: (certificate: X509Certificate) => void,
+  { clientAuth, verifiesClientHostname, allowsReverseDns }: TlsConfig,
+  trusted: (certificate: X509Certificate) => void,
 ): Promise<string | undefined> {
   if (clientAuth === 'none') return undefined
   const certificate = peerCertificateOf(socket)
@@ -45,7 +36,7 @@ export async function verifyClientLeaf(
     throw new Error('the other side presented no certificate')
   }
   assertTrusted(socket)
-  trusted?.(certificate)
+  trusted(certificate)
   if (verifiesClientHostname) await verifyHost(certificate, socket, allowsReverseDns)
   return javaDistinguishedName(certificate)
 }

@@ -12,7 +12,7 @@ import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
 import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
 import { StoreError } from '../key-stores/store-contents.ts'
 import { chooseCiphers } from './cipher-suites.ts'
-import { verifyClientLeaf } from './client-certificate.ts'
+import { verifyClient } from './client-certificate.ts'
 import { type CredentialFiles, readCredentialFiles } from './credential-files.ts'
 import { type LoadedCredentials, loadCredentials } from './load-credentials.ts'
 import { RevocableClients, withChain } from './revocable-clients.ts'
@@ -91,7 +91,7 @@ export class TlsCredentials {
    * @param contexts those with which the handshake began
    */
   admitClient(socket: TLSSocket, contexts: TlsContexts): Promise<string | undefined> {
-    return verifyClientLeaf(socket, this.config, (certificate) => {
+    return verifyClient(socket, this.config, (certificate) => {
       if (this.config.crlFile === undefined) return
       this.#clients.add(socket, withChain(certificate, socket, contexts.trust), contexts.trust)
       if (contexts !== this.#loaded && this.#clients.isRevoked(socket, this.#loaded.lists))

@@ -4,17 +4,23 @@ import * as fc from 'fast-check'
 import type { KerberosConfig } from '@quorate/config/security/kerberos-config'
 import { principalMapping } from '../../src/kerberos/principal-mapping.ts'
 
-const short = { removesHost: true, removesRealm: true }
+const plain = {
+  removesHost: false,
+  removesRealm: false,
+  canonicalizesHostNames: false,
+  requiresDefaultRealm: false,
+}
+const short = { ...plain, removesHost: true, removesRealm: true }
 const cases: readonly (readonly [KerberosConfig, principal: string, identity: string])[] = [
-  [{}, 'app/host@A.COM', 'app/host@A.COM'],
-  [{ removesHost: true }, 'app/host@A.COM', 'app@A.COM'],
-  [{ removesRealm: true }, 'app/host@A.COM', 'app/host'],
+  [plain, 'app/host@A.COM', 'app/host@A.COM'],
+  [{ ...plain, removesHost: true }, 'app/host@A.COM', 'app@A.COM'],
+  [{ ...plain, removesRealm: true }, 'app/host@A.COM', 'app/host'],
   [short, 'app/host@A.COM', 'app'],
   [short, 'app/host', 'app/host'],
   // No rule applies to another realm, so its users cannot take local names.
   [short, 'app/host@B.COM', 'app/host@B.COM'],
   [{ ...short, rules: '' }, 'app@A.COM', 'app@A.COM'],
-  [{ rules: 'RULE:[2:$2-$1]' }, 'app/host@B.COM', 'host-app/host@B.COM'],
+  [{ ...plain, rules: 'RULE:[2:$2-$1]' }, 'app/host@B.COM', 'host-app/host@B.COM'],
   [{ ...short, rules: 'RULE:[1:$1@$0](.*@B.COM)s/@.*// DEFAULT' }, 'bob@B.COM', 'bob'],
   [{ ...short, rules: 'RULE:[1:$1@$0](.*@B.COM)s/@.*//DEFAULT' }, 'bob@A.COM', 'bob'],
   [{ ...short, rules: 'RULE:[1:$1](b|bo)s/.*/x/' }, 'bob@A.COM', 'bob@A.COM'],
@@ -43,7 +49,7 @@ describe('principal mapping', () => {
     const others = ['default', 'RULE:[:$1]', 'RULE:[1:$2]', 'RULE:[1:$]', 'RULE:[1:$1]s/a/$1/']
     for (const rules of [...others, 'DEFAULT/L', ...patterns.map((each) => `RULE:[1:$1](${each})`)])
       assert.throws(
-        () => principalMapping({ rules }, 'A.COM'),
+        () => principalMapping({ ...plain, rules }, 'A.COM'),
         { code: 'CONFIG_VALUE_INVALID' },
         rules,
       )
@@ -55,7 +61,7 @@ describe('principal mapping', () => {
     const property = fc.property(text, text, (from, to) => {
       let map: (principal: string) => string
       try {
-        map = principalMapping({ rules: `RULE:[1:$1]s/${from}/${to}/` }, 'A.COM')
+        map = principalMapping({ ...plain, rules: `RULE:[1:$1]s/${from}/${to}/` }, 'A.COM')
       } catch (error) {
         return (error as { code?: string }).code === 'CONFIG_VALUE_INVALID'
       }

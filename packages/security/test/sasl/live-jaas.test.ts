@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { resolveConfig } from '@quorate/config/server-config'
 import { digestMd5Client } from '../../src/sasl/digest-md5.ts'
 import { jaasSection, parseJaas } from '../../src/sasl/jaas.ts'
 import { LiveJaas } from '../../src/sasl/live-jaas.ts'
@@ -11,7 +12,8 @@ Server { a.Digest required user_app="walnut" user_other="hazel"; };`
 
 async function open() {
   const live = new LiveJaas(parseJaas(text, 'jaas.conf'))
-  const options = { ...clientService, live, identityOf: (user: string) => user }
+  const { kerberos } = resolveConfig({ file: undefined }).config
+  const options = { ...clientService, kerberos, live, identityOf: (user: string) => user }
   return { live, newServer: await openSaslServer(jaasSection(live.file, 'Server'), options) }
 }
 

@@ -51,6 +51,7 @@ export class Stores {
       clientAuth: 'need',
       verifiesServerHostname: true,
       verifiesClientHostname: false,
+      allowsReverseDns: false,
       handshakeTimeoutMs: 5000,
       reloadIntervalMs: 10,
       ...more,

@@ -27,9 +27,7 @@ export interface ServerObserver extends ClientEvents, TermObserver {
 }
 
 /** The latency from which a request counts as slow; Infinity for never. */
-export function slowRequestMsOf({
-  slowRequestMs = 1_000,
-}: Pick<ServerConfig, 'slowRequestMs'>): number {
+export function slowRequestMsOf({ slowRequestMs }: Pick<ServerConfig, 'slowRequestMs'>): number {
   return slowRequestMs === 0 ? Infinity : slowRequestMs
 }
 

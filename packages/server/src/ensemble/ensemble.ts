@@ -140,7 +140,7 @@ export class Ensemble {
         dial: this.#dialQuietly,
       }),
       authentication: options.security.peerSasl?.({
-        hasElectionHello: (config.consensus ?? 'zab') === 'zab',
+        hasElectionHello: config.consensus === 'zab',
         memberHosts: () => memberHostsOf(memberships),
         timeoutMs: config.connectTimeoutMs,
         enter: this.#enter,
@@ -164,13 +164,7 @@ export class Ensemble {
   replicaParts(config: ServerConfig, isDiskless: boolean): EnsembleParts {
     const { tickTimeMs, juteMaxBuffer } = config
     const { learnerQueueBytes, commitLogBytes } = memoryBudgetOf(config)
-    const {
-      consensus = 'zab',
-      serverId,
-      zab,
-      isMultiAddressEnabled,
-      isReadOnlyModeEnabled,
-    } = this.config
+    const { consensus, serverId, zab, isMultiAddressEnabled, isReadOnlyModeEnabled } = this.config
     return {
       consensus,
       engine: {

@@ -49,7 +49,7 @@ export class InspectedMember {
     const status = this.#driver.replica.engineStatus()
     const servesObservers = state === 'following' && config.zab.hasObserverMasters
     return {
-      consensus: config.consensus ?? 'zab',
+      consensus: config.consensus,
       leaderId: status?.leaderId,
       memberById: committed.memberById,
       observerIds: (status?.learners ?? [])

@@ -44,7 +44,7 @@ export class PeerConnections {
 
   constructor(parts: PeerConnectionsOptions) {
     this.#parts = parts
-    const { consensus = 'zab' } = parts.config
+    const { consensus } = parts.config
     if (consensus === 'zab') this.#early = new EarlyLearners()
   }
 

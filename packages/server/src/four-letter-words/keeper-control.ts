@@ -82,7 +82,7 @@ export class KeeperControl {
   }
 
   #prohibitionOf(word: KeeperControlWord): string | undefined {
-    const { admin, purgeIntervalMs, purgeSizeBytes = 0 } = this.#parts.config
+    const { admin, purgeIntervalMs, purgeSizeBytes } = this.#parts.config
     if (word !== 'csnp')
       return admin?.isReadOnly === true
         ? 'Leadership transfers are disabled by quorate.admin.readOnly.'

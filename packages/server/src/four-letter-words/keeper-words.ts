@@ -29,7 +29,7 @@ export class KeeperWords {
       const flags = driver.replica.inspection.keeperFlags!
       return word === 'ftfl' ? lines(flags) : keeperApiVersion(flags)
     }
-    if (whitelist === 'all' && config.keeperControlWords?.includes(word) !== true)
+    if (whitelist === 'all' && !config.keeperControlWords.includes(word))
       return `${notWhitelisted(word)}It changes the server's state without authentication, so * does not enable it. Add ${word} to 4lw.commands.whitelist.\n`
     return this.#control.answer(word, remoteAddress)
   }

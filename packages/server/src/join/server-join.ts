@@ -217,7 +217,7 @@ export class ServerJoin {
   }
 
   #newService(ensemble: EnsembleConfig, enrolment: EnrolmentConfig | undefined): MemberService {
-    const { serverId, identity, consensus: engine = 'zab', membershipFiles } = ensemble
+    const { serverId, identity, consensus: engine, membershipFiles } = ensemble
     const { caller, addressChoice } = this.#endpoint
     const operations = () => this.server?.operations
     const { administrator, sessionKeys } = this.#security

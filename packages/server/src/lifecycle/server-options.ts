@@ -15,7 +15,7 @@ import { prepareThread } from '../platform/prepare-thread.ts'
 /** Without `member`, these are the options of a standalone server. */
 export function replicaOptionsOf(config: ServerConfig, member?: EnsembleConfig): ReplicaOptions {
   prepareThread()
-  const { digestAlgorithm = 'sha1' } = config
+  const { digestAlgorithm } = config
   return {
     ...replicaDefaults,
     ...(member && {
@@ -41,9 +41,9 @@ export function replicaOptionsOf(config: ServerConfig, member?: EnsembleConfig):
     keeperApi: config.keeperApi,
     zone: config.zone,
     skipAcl: config.skipAcl,
-    allowsAnonymousHistory: config.allowsAnonymousHistory === true,
+    allowsAnonymousHistory: config.allowsAnonymousHistory,
     userSasl,
-    anySaslUserId: config.clientSasl?.anyUserId,
+    anySaslUserId: config.clientSasl.anyUserId,
     reconfigEnabled: config.reconfigEnabled,
     enforceAuthSchemes: config.enforceAuthSchemes,
     aclSchemes: config.aclSchemes,

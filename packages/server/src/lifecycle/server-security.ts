@@ -143,7 +143,7 @@ async function openFeatures(
 
   // SASL for clients
   const mentionsSasl =
-    (config.jaas ?? config.clientSasl?.sectionName) !== undefined ||
+    (config.jaas ?? config.clientSasl.sectionName) !== undefined ||
     config.enforceAuthSchemes.includes('sasl')
   const clientSasl = mentionsSasl
     ? await (await import('@quorate/security/sasl/client-sasl')).openClientSasl(config, log, jaas)

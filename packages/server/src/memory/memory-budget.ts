@@ -76,7 +76,7 @@ export function structureBytesOf(budget: MemoryBudget, usedBytes: number): numbe
 export function withinBudget(config: ServerConfig, log: LogSink<LogCode>): ServerConfig {
   const { storage } = config
   const { totalBytes, storageBytes } = memoryBudgetOf(config)
-  if (storage?.mode !== 'rocksdb' || storage.cacheBytes <= storageBytes) return config
+  if (storage.mode !== 'rocksdb' || storage.cacheBytes <= storageBytes) return config
   const message = `quorate.storage.cacheMb is lowered from ${inMebibytes(storage.cacheBytes)} to ${inMebibytes(storageBytes)} to fit the memory budget of ${inMebibytes(totalBytes)}. Lower the setting, or add memory.`
   log.write({ level: 'warn', code: 'MEMORY_CACHE_LOWERED', message })
   return { ...config, storage: { ...storage, cacheBytes: storageBytes } }

@@ -53,7 +53,7 @@ const ofEachReplica: MetricSet<MeasuredReplica> = metricSet([
   gauge(
     'quorate_storage_budget_bytes',
     'The memory budget: quorate.storage.cacheMb for each group on the server.',
-    ({ config: { storage } }) => (storage?.mode === 'rocksdb' ? storage.cacheBytes : undefined),
+    ({ config: { storage } }) => (storage.mode === 'rocksdb' ? storage.cacheBytes : undefined),
   ),
   storeMetrics.from(({ replica }) => {
     const status = replica.storeStatus()

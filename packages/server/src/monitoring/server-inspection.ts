@@ -298,13 +298,10 @@ export class ServerInspection implements InspectedServer {
   *metrics(): Iterable<readonly [string, string]> {
     const { config, meters, member } = this.#sources
     const { ensemble } = config
-    yield [
-      'quorate_consensus',
-      ensemble === undefined ? 'standalone' : (ensemble.consensus ?? 'zab'),
-    ]
+    yield ['quorate_consensus', ensemble === undefined ? 'standalone' : ensemble.consensus]
     const clusterId = member && this.replica.engineStatus()?.clusterId
     if (clusterId !== undefined) yield ['quorate_cluster_id', clusterId]
-    yield ['quorate_storage', config.storage?.mode ?? 'memory']
+    yield ['quorate_storage', config.storage.mode]
     yield ['process_uptime', String(Math.round(process.uptime() * 1_000))]
     yield ['startup_load_time', String(meters.recoveryMs)]
     for (const [name, value] of mntrValuesOf(this.#measureParts())) yield [name, String(value)]

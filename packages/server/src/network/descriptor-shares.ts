@@ -50,7 +50,7 @@ export function descriptorSharesOf(
     storeFilesMax,
   )
   // A replica has a second database open while it receives a snapshot or reads a checkpoint.
-  const forStore = storage?.mode === 'rocksdb' ? 2 * files + storeWorkDescriptors : 0
+  const forStore = storage.mode === 'rocksdb' ? 2 * files + storeWorkDescriptors : 0
   const needed = groupCount * groupDescriptors + replicaCount * forStore
   const left = needed === 0 ? Infinity : limit - processDescriptors - peerDescriptorsMax - needed
   // A low limit does not cover the worst case, but the server must still serve some clients.

@@ -116,14 +116,6 @@ export class GroupThreads implements LocalReplicas {
 
 /** Removes the port and login settings, which a group does not need. Some hold credentials or objects that cannot cross threads. */
 function withoutPorts(config: ServerConfig): ServerConfig {
-  const {
-    clientTls: _,
-    admin: _1,
-    metricsPort: _2,
-    join: _3,
-    jaas: _4,
-    kerberos: _5,
-    ...rest
-  } = config
+  const { clientTls: _, admin: _1, metricsPort: _2, join: _3, jaas: _4, ...rest } = config
   return { ...rest, ensemble: undefined }
 }

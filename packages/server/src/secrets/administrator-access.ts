@@ -35,7 +35,7 @@ export function accessNotice(config: ServerConfig): ConfigNotice<LogCode> | unde
 }
 
 function digestLogin(config: ServerConfig): Login | undefined {
-  const { superDigest, adminPasswordFile, x509SuperUser, digestAlgorithm = 'sha1' } = config
+  const { superDigest, adminPasswordFile, x509SuperUser, digestAlgorithm } = config
   const isConfigured = (superDigest ?? adminPasswordFile) !== undefined
   // A zoo.cfg of ZooKeeper that turns the digest scheme off has not asked for the generated administrator.
   const isWanted = config.isDigestAuthEnabled || config.join?.enrolment !== undefined
@@ -75,7 +75,7 @@ function certificateLogin({ x509SuperUser, admin }: ServerConfig): Login | undef
 }
 
 function saslLogin({ clientSasl, jaas, admin }: ServerConfig): Login | undefined {
-  if (!clientSasl?.superUsers.length && clientSasl?.superPassword === undefined) return undefined
+  if (!clientSasl.superUsers.length && clientSasl.superPassword === undefined) return undefined
   if (jaas === undefined)
     return {
       obstacle: 'A SASL superuser needs a JAAS file. Name one, or set quorate.adminPasswordFile.',

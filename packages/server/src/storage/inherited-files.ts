@@ -50,7 +50,7 @@ export async function keepInheritedFiles(
 export async function linkInheritedFiles(
   config: ServerConfig,
 ): Promise<LogLine<LogCode> | undefined> {
-  if (config.isPurgeRequested === true) return undefined
+  if (config.isPurgeRequested) return undefined
   const disk = blockingDisk()
   const { dataDir, dataLogDir } = config
   const folders = [...new Set([dataDir, dataLogDir])].map((it) => folderOf('inheritedLog', it))

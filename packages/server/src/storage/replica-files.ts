@@ -153,7 +153,7 @@ export class ReplicaFiles {
 
   /** Call this after the configuration has been changed in place. */
   reloaded({ history }: ServerConfig, replica: ServerReplica): void {
-    if (history !== undefined) replica.changeJournal?.setRetention(history)
+    replica.changeJournal?.setRetention(history)
     void this.space.review()
   }
 

@@ -9,7 +9,7 @@ import type { StoreOptions } from '@quorate/replica/persistence/stored/store-opt
 import type { StoreDirectory } from '@quorate/tree/stored/ports/store-directory'
 import { descriptorSharesOf } from '../network/descriptor-shares.ts'
 import { loadBinding } from './rocksdb/binding.ts'
-import { defaultBudgetBytes, memorySharesOf } from './rocksdb/memory-shares.ts'
+import { memorySharesOf } from './rocksdb/memory-shares.ts'
 import { RocksDirectory, type RocksDirectoryOptions } from './rocksdb/rocks-directory.ts'
 import { StoreFiles } from './rocksdb/store-files.ts'
 
@@ -57,7 +57,7 @@ function openRocksStores(
 }
 
 export function isStoredMode(config: Pick<ServerConfig, 'storage'>): boolean {
-  return config.storage?.mode === 'rocksdb'
+  return config.storage.mode === 'rocksdb'
 }
 
 /**
@@ -70,7 +70,7 @@ export function treeStoresOf(
   disk: Disk,
   superseded?: RocksDirectoryOptions['superseded'],
 ): TreeStores | undefined {
-  const budgetBytes = config.storage?.cacheBytes ?? defaultBudgetBytes
+  const budgetBytes = config.storage.cacheBytes
   const { dataDir } = config
   const files =
     machine.openStores?.(dataDir, budgetBytes) ??

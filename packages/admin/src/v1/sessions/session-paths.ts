@@ -23,8 +23,7 @@ export function sessionPaths(
   const { tree } = replica
   const { identities } = requireUser(request)
   const mayRead = (node: number): boolean =>
-    config.skipAcl ||
-    isAllowed(tree.acl(node), Perms.read, identities, config.clientSasl?.anyUserId)
+    config.skipAcl || isAllowed(tree.acl(node), Perms.read, identities, config.clientSasl.anyUserId)
   const visible = <T>(word: string, entries: Iterable<readonly [Uint8Array, T]>): [string, T][] => {
     const seesAll = mayUseWord(request, word)
     return [...bounded(entries)]

@@ -44,7 +44,7 @@ function readablePart(context: AdminContext, { identities }: Credentials, path: 
     const end = Math.max(slashAt, 1)
     const node = tree.znodes.find(bytes, 0, end)
     if (node === absent) break
-    if (!isAllowed(tree.acl(node), Perms.read, identities, clientSasl?.anyUserId)) break
+    if (!isAllowed(tree.acl(node), Perms.read, identities, clientSasl.anyUserId)) break
     readableEnd = end
   }
   return bytes.toString('utf8', 0, readableEnd)

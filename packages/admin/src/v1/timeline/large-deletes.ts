@@ -60,7 +60,7 @@ export class LargeDeletes {
     const allows = (acls: DeleteRun['acls'], perms: number): boolean =>
       user.isAdministrator ||
       skipAcl ||
-      acls?.every((acl) => isAllowed(acl, perms, user.identities, clientSasl?.anyUserId)) === true
+      acls?.every((acl) => isAllowed(acl, perms, user.identities, clientSasl.anyUserId)) === true
     const policy = user.isAdministrator ? undefined : inspection.access.policy
     const hadGrant = ({ path, sample }: DeleteRun, group: number): boolean =>
       !isBeforeGrant(pastBoundsOf(policy, user.identities, path, group), sample!, path)

@@ -52,7 +52,7 @@ export function spellingWarning(subject: string): string | undefined {
 export function isSuperuser(subject: string, context: AdminContext): boolean {
   const { x509SuperUser, clientSasl } = context.config
   const digest = context.superDigest()?.split(':', 1) ?? []
-  const sasl = clientSasl?.superUsers ?? []
+  const sasl = clientSasl.superUsers
   const scheme = subject.split(':', 1)[0]!
   const idsByScheme = { digest, sasl, user: [...digest, ...sasl], x509: [x509SuperUser] }
   return Object.entries(idsByScheme).some(
@@ -72,7 +72,7 @@ function identityWarning(subject: string, context: AdminContext): string | undef
       ? undefined
       : `There is no ${subject}. Check the name.`
   }
-  if (context.config.aclSchemes?.has(scheme) === false)
+  if (!context.config.aclSchemes.has(scheme))
     return `This server does not have the scheme ${scheme}.`
   return undefined
 }

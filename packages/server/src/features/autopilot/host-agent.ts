@@ -72,7 +72,7 @@ function portsOf(host: AgentHost): AgentPorts {
     log: (event) => log.write(event),
   }
   // A Zab leader is demoted instead: the reconfiguration designates a successor even among peers that do not support transfers.
-  if ((config.consensus ?? 'zab') === 'zab') return ports
+  if (config.consensus === 'zab') return ports
   return {
     ...ports,
     transferLeadership: (id) => driver.enter(() => replica.transferLeadership(id)),

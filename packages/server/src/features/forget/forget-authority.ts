@@ -34,7 +34,7 @@ export async function authorize(
   const denied = (reason: string): Refusal =>
     new Refusal('NoAuth', `Permission denied on ${path}: ${reason}. Ask an administrator.`)
   const owns = (acl: readonly Acl[], perms: number = Perms.admin): boolean =>
-    config.skipAcl || isAllowed(acl, perms, identities, config.clientSasl?.anyUserId)
+    config.skipAcl || isAllowed(acl, perms, identities, config.clientSasl.anyUserId)
   const top = await unless(zk.getAcl(path), 'NoNode')
   if (top && !owns(top.acl)) throw denied('you need the ADMIN permission on the node')
   const checked = new Set<string>()

@@ -25,7 +25,7 @@ const column = (): Float64Array => new Float64Array(rowCountMax)
 
 export interface TxnTimerOptions {
   /** A reload changes the value. */
-  readonly config: { readonly slowRequestMs?: number }
+  readonly config: { readonly slowRequestMs: number }
   readonly ratio: number
   /** Receives the transactions that may be among those chosen in this second. */
   readonly timed?: (timing: TxnTiming) => void
@@ -169,7 +169,7 @@ export class TxnTimer implements TxnTracer {
 
   #finish(at: number, nowMs: number): void {
     const rows = this.#rows
-    const slowMs = slowShare * (this.#options.config.slowRequestMs ?? 1_000) || Infinity
+    const slowMs = slowShare * this.#options.config.slowRequestMs || Infinity
     const isSlow =
       nowMs - rows.received[at]! + rows.late[at]! >= slowMs || rows.zxid[at] === this.slowZxid
     const rank = rows.rank[at]!
