@@ -85,7 +85,7 @@ export class Tree {
   readonly outcomes: OutcomeTable = new OutcomeTable()
   /** The result of the last applied transaction. */
   readonly result: TxnResult
-  /** Frees the memory of deleted nodes and removed watches, which invalidates node handles. It is unsupported, and may change in any release. */
+  /** Frees the memory of deleted nodes and removed watches, which invalidates node handles. */
   readonly reclaimer: Reclaimer
   readonly #state: TreeState
   readonly #quotas: QuotaManager
@@ -160,7 +160,7 @@ export class Tree {
     return new SubtreeScan(this.#state, top, changed)
   }
 
-  /** For Quorate's point-in-time restore of a partitioned ensemble. It is unsupported, and may change in any release. */
+  /** For Quorate's point-in-time restore of a partitioned ensemble. */
   merger(): TreeMerger {
     return new TreeMerger(this.#state, this.#quotas)
   }

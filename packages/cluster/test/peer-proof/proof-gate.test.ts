@@ -27,6 +27,10 @@ class End implements PeerLink {
   }
   pause(): void {}
   resume(): void {}
+  mayClaim(_serverId: number): boolean {
+    return true
+  }
+
   close(): void {
     this.isClosed = true
   }

@@ -16,9 +16,9 @@ export interface PeerLink {
   close(): void
   /**
    * Whether the peer's credentials allow it to act as this server. An engine asks when a peer that has connected to it states its
-   * ID, and closes the link if the answer is false. The link logs the reason. Default: every ID is allowed.
+   * ID, and closes the link if the answer is false. The link logs the reason. A link without credentials allows every ID.
    */
-  mayClaim?(serverId: number): boolean
+  mayClaim(serverId: number): boolean
   /** The peer's IP address, for the log. */
   readonly remoteAddress?: string | undefined
 }

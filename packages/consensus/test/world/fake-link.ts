@@ -23,6 +23,10 @@ export class FakeLink implements PeerLink {
     this.isPaused = false
   }
 
+  mayClaim(_serverId: number): boolean {
+    return true
+  }
+
   close(): void {
     this.isClosed = true
   }

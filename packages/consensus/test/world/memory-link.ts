@@ -49,6 +49,10 @@ export class MemoryLink implements PeerLink {
       this.#take(this.#waiting.shift()!)
   }
 
+  mayClaim(_serverId: number): boolean {
+    return true
+  }
+
   close(): void {
     this.end('closed here')
     if (this.#world.isHeld(this.#owner.id, this.peerId)) this.#isEndHeld = true

@@ -87,6 +87,10 @@ class PipeEnd implements PeerLink {
     this.#schedule()
   }
 
+  mayClaim(_serverId: number): boolean {
+    return true
+  }
+
   close(): void {
     this.#inbox.clear()
     this.#isPaused = false

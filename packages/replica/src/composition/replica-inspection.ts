@@ -77,7 +77,7 @@ export class ReplicaInspection {
     if (!terms.barrier(read)) done(undefined)
   }
 
-  /** See `LeaderTerm.catchUp`; as unsupported as {@link admission}. Any server but a leader calls `reached` at once. */
+  /** See `LeaderTerm.catchUp`. Any server but a leader calls `reached` at once. */
   catchUp(reached: () => void): void {
     const term = this.#terms.service?.authority.leaderTerm
     if (term === undefined) reached()
@@ -112,7 +112,6 @@ export class ReplicaInspection {
     return { ...Object.fromEntries(mntrNumbers(measurements)), commit_count: this.appliedCount }
   }
 
-  /** It is for Quorate's other packages, is unsupported, and may change in any release. */
   get admission(): AdmissionView {
     const terms = this.#terms
     return {
@@ -125,49 +124,48 @@ export class ReplicaInspection {
     }
   }
 
-  /** The source of `termMetrics`; as unsupported as {@link admission}. */
+  /** The source of `termMetrics`. */
   get measured(): MeasuredTerms {
     return this.#terms
   }
 
-  /** The statistics of this replica's connections; as unsupported as {@link admission}. */
+  /** The statistics of this replica's connections. */
   get traffic(): FrontStats {
     return this.#terms.stats.front
   }
 
-  /** The transactions that this replica has applied while it served; as unsupported as {@link admission}. */
+  /** The transactions that this replica has applied while it served. */
   get appliedCount(): number {
     return this.#terms.stats.counters.commit_count
   }
 
-  /** As unsupported as {@link admission}. */
   get access(): Readonly<AccessState> {
     return this.#terms.stats.access
   }
 
-  /** Unlike {@link access}, it is also known before the first term. It is just as unsupported. */
+  /** Unlike {@link access}, it is also known before the first term. */
   get enforcesGrants(): boolean {
     return this.#terms.enforcesGrants()
   }
 
-  /** For the gateway; as unsupported as {@link admission}. Undefined while no clients are served. */
+  /** For the gateway. Undefined while no clients are served. */
   get storedLimits(): Uint8Array | undefined {
     return this.#terms.service?.storedLimits?.value
   }
 
-  /** What `/keeper/feature_flags` holds; as unsupported as {@link admission}. Undefined while no clients are served. */
+  /** What `/keeper/feature_flags` holds. Undefined while no clients are served. */
   get keeperFlags(): KeeperFlags | undefined {
     const { options, tree, service } = this.#terms
     return service && keeperFlags({ options, tree, authority: service.authority })
   }
 
-  /** The last transaction in the log, which may be uncommitted; as unsupported as {@link admission}. */
+  /** The last transaction in the log, which may be uncommitted. */
   get lastLoggedZxid(): Zxid {
     const { history } = this.#terms.deployment
     return (history instanceof DiskHistory ? history : history.tree).lastZxid
   }
 
-  /** At most half a tick old; as unsupported as {@link admission}. */
+  /** At most half a tick old. */
   get progress(): Progress {
     return this.#progress.progress
   }

@@ -51,7 +51,6 @@ export type ServerReplicaParts = {
 
 export class ServerReplica {
   readonly inspection: ReplicaInspection
-  /** It is unsupported, and may change in any release. */
   readonly unsaved: UnsavedMembers
   private readonly terms: TermHost
   readonly #deployment: Deployment
@@ -119,7 +118,7 @@ export class ServerReplica {
     return this.terms.service !== undefined && !this.#isStopped && !this.terms.isWithheld
   }
 
-  /** Changes the options in place, for later logins. It is unsupported, and may change in any release. */
+  /** Changes the options in place, for later logins. */
   replaceSuperDigest(superDigest: string | undefined): void {
     Object.assign(this.terms.options, { superDigest })
   }
@@ -133,12 +132,12 @@ export class ServerReplica {
     return this.terms.tree
   }
 
-  /** Undefined if it is turned off. It is for Quorate's other packages, is unsupported, and may change in any release. */
+  /** Undefined if it is turned off. */
   get changeJournal(): ChangeJournal | undefined {
     return this.terms.changeJournal
   }
 
-  /** Undefined if the history is in memory only. It is unsupported, and may change in any release. */
+  /** Undefined if the history is in memory only. */
   get upkeep(): FileUpkeep | undefined {
     const { history } = this.#deployment
     return history instanceof DiskHistory ? history.upkeep : undefined
@@ -205,14 +204,14 @@ export class ServerReplica {
     return this.#engine?.transferLeadership(successorId, isStopping) ?? false
   }
 
-  /** Suspends `quorate.leaderZone` for an hour of this leader's term. It is unsupported, and may change in any release. */
+  /** Suspends `quorate.leaderZone` for an hour of this leader's term. */
   keepLeadership(epoch: number): void {
     this.#preferred?.keep(epoch)
   }
 
   /**
    * Checks whether a voter in `quorate.leaderZone` would serve this server or its learners badly as their leader. `done` may never be
-   * called if this replica stops. It is unsupported, and may change in any release.
+   * called if this replica stops.
    */
   isHarmfulSuccessor(serverId: number, done: (isHarmful: boolean) => void): void {
     const status = this.engineStatus()
@@ -249,8 +248,7 @@ export class ServerReplica {
   }
 
   /**
-   * Like {@link requestSnapshot}, but nothing is written. The caller must close the image, because no other opens until then. It is
-   * unsupported, and may change in any release.
+   * Like {@link requestSnapshot}, but nothing is written. The caller must close the image, because no other opens until then.
    */
   requestImage(ready: (image: SnapshotImage | undefined) => void): void {
     const { snapshots, history } = this.#deployment
@@ -267,12 +265,11 @@ export class ServerReplica {
     return this.isServing && (isStandalone || this.terms.service?.authority.isReadOnly !== true)
   }
 
-  /** It is unsupported, and may change in any release. */
   get saveState(): SaveState {
     return (this.terms.isInTerm && this.#deployment.snapshots?.state) || 'idle'
   }
 
-  /** Takes the next snapshot or checkpoint now, unless one is in progress or there is no leader. It is unsupported, and may change. */
+  /** Takes the next snapshot or checkpoint now, unless one is in progress or there is no leader. */
   saveTree(): void {
     if (!this.isServing || !this.terms.isInTerm || this.saveState !== 'idle') return
     this.#deployment.snapshots?.advance()

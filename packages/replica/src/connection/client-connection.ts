@@ -114,7 +114,7 @@ export class ClientConnection extends FrontConnection implements Watcher {
     return isSuper(this.#identities)
   }
 
-  /** Whether no login is expected after its setWatches. It is for Quorate's own use. */
+  /** Whether no login is expected after its setWatches. */
   get hasLoggedInFirst(): boolean {
     return (
       this.canMove || this.#identities.some(({ scheme }) => ['digest', 'sasl'].includes(scheme))
@@ -122,7 +122,7 @@ export class ClientConnection extends FrontConnection implements Watcher {
   }
 
   /**
-   * The zxid for a reply that shows no node. It is for Quorate's own use.
+   * The zxid for a reply that shows no node.
    *
    * Compatibility: it is negated while grants may be holding events back. Clients ignore it then, and restore their watches from the
    * last zxid before. A client that can move needs the zxid to join the events of two connections.

@@ -78,10 +78,9 @@ export abstract class FrontConnection implements ConnectionView {
   readonly latency: Latency = new Latency()
   /** Whether input is being read and, if not, why. */
   readonly flow: FlowControl = new FlowControl(this)
-  /** They are for Quorate's own use. */
   readonly lease: ConnectionLease = new ConnectionLease()
   readonly replyAccount: ReplyAccount = new ReplyAccount()
-  /** Its state in admission. It is for Quorate's own use, and is set when the connection is accepted. */
+  /** Its state in admission. It is set when the connection is accepted. */
   admitted!: AdmittedClient
   /** When the last input arrived, on the monotonic clock. Its requests may be processed later. */
   receivedAtMs: number
@@ -93,10 +92,10 @@ export abstract class FrontConnection implements ConnectionView {
   lastZxid: Zxid = -1
   lastResponseAtMs = 0
   lastLatencyMs = 0
-  /** Whether its unflushed output has a reply, and whether it waits for a later iteration. They are for Quorate's own use. */
+  /** Whether its unflushed output has a reply, and whether it waits for a later iteration. */
   hasReply = false
   isPostponed = false
-  /** Whether the client is sent only the error codes that ClickHouse knows. It is for Quorate's own use. */
+  /** Whether the client is sent only the error codes that ClickHouse knows. */
   isClickHouse = false
   readonly #host: FrontHost
   readonly #thresholds: Thresholds
@@ -173,12 +172,11 @@ export abstract class FrontConnection implements ConnectionView {
       : { remote, sessionId: formatSessionId(this.sessionId) }
   }
 
-  /** It is for Quorate's own use. */
   get gate(): AccessGate {
     return this.#host.gate
   }
 
-  /** Whether the grants let the client read the node. It is for Quorate's own use. */
+  /** Whether the grants let the client read the node. */
   isGranted(path: string | Uint8Array): boolean {
     return this.gate.mayRead(this.admitted, path)
   }
@@ -243,7 +241,7 @@ export abstract class FrontConnection implements ConnectionView {
   }
 
   /**
-   * Call it when the body of the current reply is complete, if the body may contain error codes. It is for Quorate's own use.
+   * Call it when the body of the current reply is complete, if the body may contain error codes.
    * @param type the OpCode of the request
    */
   adaptErrors(type?: number): void {

@@ -47,7 +47,7 @@ export interface GroupService {
   confirmTouches(confirmed: (graceMs: number) => void): void
   /** See `ReplicaHistory.openImage`. */
   openImage(ready: (image: SnapshotImage) => void): Appointment
-  /** Keeps periodic snapshots from beginning, or lets them again. It is unsupported, and may change in any release. */
+  /** Keeps periodic snapshots from beginning, or lets them again. */
   deferSnapshots(isDeferred: boolean): void
   /** Writes the buffered replies and events of all connections that are not held to their links. */
   flush(): void

@@ -32,7 +32,7 @@ export interface EnsembleParts {
   readonly peers: PeerDriver
   /** `quorate.leaderZone`. Default: no server is preferred. */
   readonly leaderZone?: LeaderZone | undefined
-  /** Replaces the engine, for `quorate shadow`. It is unsupported, and may change in any release. */
+  /** Replaces the engine, for `quorate shadow`. */
   readonly createEngine?: (
     name: ConsensusName,
     options: EngineOptions,

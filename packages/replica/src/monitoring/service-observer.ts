@@ -43,7 +43,6 @@ export interface AnsweredRequest {
 export interface ServiceObserver {
   /** The latency from which {@link requestSlow} is called; Infinity for never. */
   readonly slowRequestMs: number
-  /** It is unsupported, and may change in any release. */
   readonly tracer?: RequestTracer | undefined
   requestSlow(connection: FrontConnection, request: AnsweredRequest, answeredAtMs: number): void
   sessionConnected(connection: ClientConnection): void

@@ -57,7 +57,6 @@ import { type HistoryLoad, isTruncationImpossible, type TreeManager } from './tr
 
 export class DiskHistory implements MemberHistory, SnapshotSource {
   readonly changeJournal: ChangeJournal | undefined
-  /** It is unsupported, and may change in any release. */
   readonly upkeep: FileUpkeep
   readonly #options: DiskHistoryOptions
   /** The directories include the version-2 folder. */
@@ -165,7 +164,6 @@ export class DiskHistory implements MemberHistory, SnapshotSource {
     return this.#guard.repair.damage !== undefined
   }
 
-  /** It is unsupported, and may change in any release. */
   get repair(): Pick<HistoryGuard['repair'], 'damage' | 'count'> {
     return this.#guard.repair
   }
@@ -378,7 +376,7 @@ export class DiskHistory implements MemberHistory, SnapshotSource {
     )
   }
 
-  /** For reads that must not block. It is unsupported, and may change in any release. */
+  /** For reads that must not block. */
   get backgroundFiles(): HistoryLogOptions {
     return { ...this.#directories, disk: this.#options.backgroundDisk ?? this.#options.disk }
   }

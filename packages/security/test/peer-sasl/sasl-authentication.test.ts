@@ -49,6 +49,10 @@ class End implements PeerLink {
   resume(): void {
     this.isPaused = false
   }
+  mayClaim(_serverId: number): boolean {
+    return true
+  }
+
   close(): void {
     this.isClosed = true
   }

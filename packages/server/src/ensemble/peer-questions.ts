@@ -188,7 +188,7 @@ export class PeerQuestions {
     const { memberships, answer, enter } = this.#options
     const { from, question } =
       (text.startsWith(greeting) ? objectOf(text.slice(greeting.length)) : undefined) ?? {}
-    const isPeer = typeof from === 'number' && link.mayClaim?.(from) !== false
+    const isPeer = typeof from === 'number' && link.mayClaim(from)
     const isMember = isPeer && memberships.committed.memberById.has(from)
     // This is an event of the replica, which must end before the answer enters the replica again.
     await Promise.resolve()

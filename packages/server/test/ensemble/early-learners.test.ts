@@ -8,7 +8,14 @@ function timerCount(): number {
 }
 
 it('a learner that waits for this server to lead does not keep the process alive', () => {
-  const link: PeerLink = { write: () => true, queuedBytes: 0, pause() {}, resume() {}, close() {} }
+  const link: PeerLink = {
+    write: () => true,
+    queuedBytes: 0,
+    mayClaim: () => true,
+    pause() {},
+    resume() {},
+    close() {},
+  }
   const before = timerCount()
   const learner = new EarlyLearners().keep(link)
   assert.equal(timerCount(), before)

@@ -26,6 +26,10 @@ export class EndpointLink implements PeerLink {
     this.#endpoint.resumeReading()
   }
 
+  mayClaim(_serverId: number): boolean {
+    return true
+  }
+
   close(): void {
     this.#endpoint.close()
   }

@@ -12,7 +12,7 @@ export interface WrittenData {
 
 /**
  * Receives each change of a node, in an order that is the same on all servers. The counters of parents, the usage of quotas, and
- * imports and purges of subtrees are not reported. It is for Quorate's replica, is unsupported, and may change in any release.
+ * imports and purges of subtrees are not reported.
  */
 export interface ChangeRecorder {
   created(node: number, op: WrittenData): void

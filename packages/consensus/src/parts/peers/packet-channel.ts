@@ -82,7 +82,7 @@ export class PacketChannel implements PeerLinkListener {
 
   /** See {@link PeerLink.mayClaim}. */
   mayClaim(serverId: number): boolean {
-    return this.#link.mayClaim?.(serverId) ?? true
+    return this.#link.mayClaim(serverId)
   }
 
   /** Bytes in flight to the peer. */

@@ -63,7 +63,7 @@ export class ElectionLink implements PeerLinkListener {
 
   /** See {@link PeerLink.mayClaim}. */
   mayClaim(serverId: number): boolean {
-    return this.#link.mayClaim?.(serverId) ?? true
+    return this.#link.mayClaim(serverId)
   }
 
   introduce(hello: ElectionHello): void {

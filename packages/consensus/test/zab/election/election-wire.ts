@@ -54,6 +54,10 @@ export class WireLink implements PeerLink {
 
   resume(): void {}
 
+  mayClaim(_serverId: number): boolean {
+    return true
+  }
+
   close(): void {
     this.break('closed here')
   }

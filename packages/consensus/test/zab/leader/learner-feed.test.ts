@@ -44,6 +44,10 @@ class SlowLink implements PeerLink {
 
   pause(): void {}
   resume(): void {}
+  mayClaim(_serverId: number): boolean {
+    return true
+  }
+
   close(): void {}
 }
 

@@ -34,6 +34,7 @@ function termOf(
   const channel = new PacketChannel(
     {
       queuedBytes: 0,
+      mayClaim: () => true,
       write: (bytes, start, end) => {
         splitter.push(bytes, start, end, (type, _zxid, data, from, to) => {
           if (type === PacketType.ping)

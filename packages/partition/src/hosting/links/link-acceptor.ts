@@ -80,7 +80,7 @@ class IncomingLink implements PeerLinkListener {
     }
     if (typeof preamble === 'string') return this.#refuseStranger(preamble)
     // A server waits for the answer before it sends more.
-    if (rest < end || this.#link.mayClaim?.(preamble.serverId) === false) return this.refuse()
+    if (rest < end || !this.#link.mayClaim(preamble.serverId)) return this.refuse()
     const admit = this.#route(preamble)
     this.#answer(admit === undefined ? Answer.groupAbsent : Answer.accepted)
     if (admit === undefined) return this.refuse()

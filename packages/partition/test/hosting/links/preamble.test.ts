@@ -63,7 +63,14 @@ function offer(chunks: readonly Uint8Array[], mayClaim = (_id: number) => true) 
 function dialAnswered(answer: number): string[] {
   const events: string[] = []
   const pending = { cancel() {} }
-  const link: PeerLink = { queuedBytes: 0, write: () => true, pause() {}, resume() {}, close() {} }
+  const link: PeerLink = {
+    queuedBytes: 0,
+    mayClaim: () => true,
+    write: () => true,
+    pause() {},
+    resume() {},
+    close() {},
+  }
   let connecting: DialListener | undefined
   const dial = (listener: DialListener) => ((connecting = listener), pending)
   const dialler = new LinkDialler({

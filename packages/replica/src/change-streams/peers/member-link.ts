@@ -229,7 +229,7 @@ export class ServedLink implements PeerLinkListener {
     const { driver, answerers, isMember } = this.#parts
     const link = this.#link
     const serverId = question.readLong()
-    const isAllowed = isMember(serverId) && link.mayClaim?.(serverId) !== false
+    const isAllowed = isMember(serverId) && link.mayClaim(serverId)
     const isEarly = this.#isAnswering || link.queuedBytes > answerBytesMax / 16
     if (!isAllowed || isEarly || this.#isClosed) return this.close()
     this.#idle.cancel()

@@ -13,7 +13,7 @@ const lingerMs = 5_000
 
 export class PeerSocketLink implements PeerLink {
   /** Set when the peer has proved an identity. */
-  mayClaim?: (serverId: number) => boolean
+  mayClaim: (serverId: number) => boolean = () => true
   /** Whether the peer has shown a trusted certificate that is a server's. */
   hasCertificate = false
   readonly #socket: Socket

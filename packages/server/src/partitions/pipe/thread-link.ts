@@ -25,7 +25,7 @@ const lingerMs = 5_000
 export class ThreadLink implements PeerLink {
   remoteAddress: string | undefined
   /** Set on a link that a peer has opened. */
-  mayClaim?: (serverId: number) => boolean
+  mayClaim: (serverId: number) => boolean = () => true
   /** Set if the listener only passes the bytes to a socket. Does the same outside an event, and may keep them. */
   forward: ((bytes: Uint8Array) => void) | undefined
   readonly #wire: LinkWire

@@ -80,7 +80,7 @@ describe('the pipe between two threads', () => {
       const from = near.open(1)
       const to = far.open(1)
       const written: Uint8Array[] = []
-      const socket = { queuedBytes: 0, pause() {}, resume() {}, close() {} }
+      const socket = { queuedBytes: 0, mayClaim: () => true, pause() {}, resume() {}, close() {} }
       const write = (bytes: Uint8Array): boolean => written.push(bytes) > 0 && !isKept
       const input = bridge({ ...socket, write }, to)
       const sent = [1, 2, 3].map(() => randomBytes(50_000))

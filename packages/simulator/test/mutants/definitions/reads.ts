@@ -29,8 +29,8 @@ export const readMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'replica/src/sessions/leader-sessions.ts',
-        original: 'this.#term.catchUp === undefined',
-        replacement: 'true',
+        original: 'this.#term.catchUp(reached, session.learnerBits)',
+        replacement: 'reached()',
       },
     ],
   },
@@ -41,8 +41,8 @@ export const readMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'replica/src/sessions/leader-sessions.ts',
-        original: 'else this.#term.catchUp(reached, session.learnerBits)',
-        replacement: `else if (this.#term.offeredZxid > this.#parts.tree.lastZxid) this.#term.confirmLeadership(reached)
+        original: 'this.#term.catchUp(reached, session.learnerBits)',
+        replacement: `if (this.#term.offeredZxid > this.#parts.tree.lastZxid) this.#term.confirmLeadership(reached)
     else reached()`,
       },
     ],

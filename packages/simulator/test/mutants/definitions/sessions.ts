@@ -90,7 +90,7 @@ export const sessionMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'replica/src/sessions/revalidation-answers.ts',
-        original: 'learner.needsOrderedRevalidations === true ? learner : id',
+        original: 'learner.needsOrderedRevalidations ? learner : id',
         replacement: 'id',
       },
     ],
