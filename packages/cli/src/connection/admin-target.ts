@@ -1,5 +1,5 @@
 /** The options with which a command reaches an admin server. */
-import { parseConnectString } from '@quorate/client'
+import { parseConnectString } from '@quorate/client/connection/connect-string'
 import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type { Given, Values } from '../arguments/syntax.ts'
 import type { Messages } from '../terminal/messages.ts'

@@ -1,5 +1,5 @@
 /** The chroot of `--server`, for commands whose paths do not pass through a client. */
-import { parseConnectString } from '@quorate/client'
+import { parseConnectString } from '@quorate/client/connection/connect-string'
 import type { Messages } from '../terminal/messages.ts'
 import type { AdminServer } from './admin-request.ts'
 import { invalidOptions } from './connection-error.ts'

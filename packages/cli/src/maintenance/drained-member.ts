@@ -5,7 +5,7 @@
 import { Agent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import type { Drain } from '@quorate/admin/v1/contract/maintenance'
-import { parseConnectString } from '@quorate/client'
+import { parseConnectString } from '@quorate/client/connection/connect-string'
 import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import type { Failure } from '../arguments/command.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'

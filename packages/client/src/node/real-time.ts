@@ -1,6 +1,6 @@
 /**
  * Node's own timers and clocks, even if a test runner has installed fake ones. The build of the libraries redirects the globals to these
- * (ADR 89). This is not a public API, and it may change in any release.
+ * (ADR 89).
  */
 import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'
