@@ -19,7 +19,7 @@ export interface OwnPortsOptions {
   /** 0 disables the observer master port. */
   readonly observerMasterPort: number
   /** The observer master port is occupied, by another voter on this host for example. It is opened when it becomes free. */
-  readonly observerMasterUnavailable?: (error: Error) => void
+  readonly observerMasterUnavailable: (error: Error) => void
   readonly client: ClientPort<ServedConnection>
   /** Called after the ports have moved, with the address that clients now connect to. */
   readonly moved: (bound: BoundAddress) => void
@@ -136,7 +136,7 @@ export class OwnPorts {
     try {
       await observerMaster.listen(atPort(addresses, observerMasterPort))
     } catch (error) {
-      this.#options.observerMasterUnavailable?.(error as Error)
+      this.#options.observerMasterUnavailable(error as Error)
     }
   }
 }

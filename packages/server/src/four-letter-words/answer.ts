@@ -31,7 +31,7 @@ export function answerWord(
   autopilot?: AutopilotSource,
 ): WordAnswer {
   if (whitelist !== 'all' && !whitelist.has(word)) return notWhitelisted(word)
-  if (revealingWords.has(word) && server.enforcesGrants === true)
+  if (revealingWords.has(word) && server.enforcesGrants)
     return `${word} is not executed because grants are enforced. Use the admin command ${word} as an administrator.\n`
   switch (word) {
     case 'ruok':

@@ -120,13 +120,13 @@ export interface HealthView {
   /** The data groups that lack a replica, or have one that is not in sync. Only the leader knows them. */
   readonly degradedGroupCount: number | undefined
   /** The servers that have fallen behind this one. */
-  readonly laggingIds?: readonly number[]
+  readonly laggingIds: readonly number[]
   /** This server's replicas that are damaged, in a digest dispute, or of another history than their peers. */
-  readonly dataProblems?: readonly DataProblem[]
+  readonly dataProblems: readonly DataProblem[]
   /** While this server has no leader, the other voters that are damaged. While it leads, the members that have another history. */
-  readonly damagedPeers?: readonly DataProblem[]
+  readonly damagedPeers: readonly DataProblem[]
   /** The most repairs that one of this server's replicas has had. */
-  readonly repairCount?: number
+  readonly repairCount: number
   /** Set while the server cannot keep enough disk space free by itself. */
   readonly disk?: 'low' | undefined
   /** Set near the memory budget. At `full`, the server refuses new load. */
@@ -136,7 +136,7 @@ export interface HealthView {
   /** Whether the ensemble changes its own replicas: it is partitioned, runs autopilot or lets servers join. */
   readonly isManaged: boolean
   /** Whether the configuration has weights or groups, so that the number of voters does not show the failure tolerance. */
-  readonly isWeighted?: boolean
+  readonly isWeighted: boolean
 }
 
 export interface InspectedServer {
@@ -147,8 +147,7 @@ export interface InspectedServer {
   readonly isServing: boolean
   /** False for a leader that is configured not to serve clients (`leaderServes=no`). */
   readonly admitsClients: boolean
-  /** Default: false. */
-  readonly enforcesGrants?: boolean
+  readonly enforcesGrants: boolean
   /** The codes of the ways around the grants that this server leaves open. */
   readonly openRisks?: readonly string[] | undefined
   /** The earliest time to which this server can undo any change. Null if its history is off. */

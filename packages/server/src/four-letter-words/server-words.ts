@@ -46,7 +46,7 @@ function statistics(server: InspectedServer): string {
 
 /** Compatibility: while grants are enforced, a line names the ways around them. */
 function riskLine({ enforcesGrants, openRisks }: InspectedServer): string {
-  return enforcesGrants === true && openRisks ? `Open risks: ${openRisks.join() || 'none'}\n` : ''
+  return enforcesGrants && openRisks ? `Open risks: ${openRisks.join() || 'none'}\n` : ''
 }
 
 /** Compatibility: Raft and Paxos members add a last line to `srvr` and `stat`, because `srvr` is the only word that is always enabled. */
@@ -64,7 +64,7 @@ function healthLines({ health, mode, unavailableGroupCount = 0 }: InspectedServe
     'Failure tolerance': showsTolerance ? health.failureTolerance : undefined,
     'Degraded groups': health?.degradedGroupCount || undefined,
     'Unavailable groups': unavailableGroupCount || undefined,
-    'Lagging servers': health?.laggingIds?.join(',') || undefined,
+    'Lagging servers': health?.laggingIds.join(',') || undefined,
     Memory: health?.memory,
     Disk: health?.disk,
     'Not ready': mode === 'read-only' ? undefined : health?.notReady,

@@ -47,7 +47,7 @@ async function assertRepaired(
   await ensemble.log(wrong).until('DATA_REPAIRED')
   for (const id of ensemble.ids) {
     const health = healthOf(ensemble, id)
-    await until(() => health.notReady === undefined && health.dataProblems!.length === 0)
+    await until(() => health.notReady === undefined && health.dataProblems.length === 0)
     await until(() => health.repairCount === Number(id === wrong))
     await assertReadable(ensemble.server(id), path)
   }
@@ -114,7 +114,7 @@ describe('a digest dispute', { timeout: 180_000 }, () => {
       for (const id of [1, 2]) await start(id)
       for (const serverId of [1, 2]) {
         const health = healthOf(ensemble, serverId)
-        await until(() => health.dataProblems![0]?.state === 'disputed' && !health.notReady)
+        await until(() => health.dataProblems[0]?.state === 'disputed' && !health.notReady)
         assert.deepEqual(health.dataProblems, [{ state: 'disputed', serverId, group }])
         await create(ensemble.server(serverId), `/t/a/${serverId}`)
       }

@@ -34,6 +34,7 @@ async function open(own: Member, { bindAttemptsMax }: { readonly bindAttemptsMax
   const moved = Promise.withResolvers<number>()
   const moveFailed = Promise.withResolvers<Error>()
   const ports = new OwnPorts({
+    observerMasterUnavailable: assert.ifError,
     election: testPeerPort({ name: 'election', bindAttemptsMax }),
     quorum: testPeerPort({ name: 'quorum', bindAttemptsMax }),
     observerMaster: testPeerPort({ name: 'observer master' }),

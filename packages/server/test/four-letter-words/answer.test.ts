@@ -64,6 +64,7 @@ function server(fields: Partial<InspectedServer> = {}): InspectedServer {
     mode: 'standalone',
     isServing: true,
     admitsClients: true,
+    enforcesGrants: false,
     configuration: {
       clientPort: 22931,
       dataDir: '/d/version-2',

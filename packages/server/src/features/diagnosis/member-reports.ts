@@ -105,7 +105,7 @@ export interface MemberReportsParts {
   /** Another member has called {@link MemberReports.reportLag} for this one. */
   readonly lagReported: () => void
   readonly partitions: SurveyedPartitions | undefined
-  readonly profile?: () => Promise<ServerProfile>
+  readonly profile: () => Promise<ServerProfile>
 }
 
 interface Asking {
@@ -138,7 +138,7 @@ export class MemberReports {
   /** What this member answers to the others, and to its own admin server. */
   readonly questions: Questions = {
     srvr: () => this.#srvr(),
-    profile: () => this.#parts.profile?.(),
+    profile: () => this.#parts.profile(),
     refusals: () => this.#refusals(),
     roles: () => this.#roles(),
     traffic: () => this.#traffic(),
