@@ -12,6 +12,7 @@ export const sessionMutants: readonly Mutant[] = [
         replacement: `import { multiRequest } from '@quorate/protocol/client/multi-records'
           import { encode } from '@quorate/protocol/jute/codec'
           import { JuteReader } from '@quorate/protocol/jute/jute-reader'
+          import { utf8Decode } from '@quorate/protocol/platform/utf8'
           export class LeaderSessions`,
       },
       {
@@ -19,7 +20,7 @@ export const sessionMutants: readonly Mutant[] = [
         original: 'const closed = this.expiry.proposing(session)',
         replacement: `const { pipeline, tree } = this.#parts
           const first = tree.znodes.ephemeralPaths(session.id).slice(0, 1)
-            .map((path) => ({ type: OpCode.delete, path: new TextDecoder().decode(path), version: -1 }))
+            .map((path) => ({ type: OpCode.delete, path: utf8Decode(path), version: -1 }))
           if (first.length > 0)
             pipeline.submitPrepared(serverWrite(OpCode.multi, session, this.#host.wallMs), (context, writer) =>
               pipeline.preparer.prepareMulti(new JuteReader(encode(multiRequest, first)), context, writer))
