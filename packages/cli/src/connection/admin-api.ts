@@ -67,6 +67,7 @@ export function askCommand(request: AdminRequest): Promise<Answer> {
 
 function throwWithAdvice(error: ApiError): never {
   const advice = adviceAfter(error)
+  if (!error.message.endsWith('.')) error.message += '.'
   if (advice !== undefined) error.message += ` ${advice}`
   throw error
 }

@@ -178,9 +178,10 @@ function noAnswer(
 
 function refusal({ name }: Transport, answer: Answer): ApiError {
   const { status, json } = answer
-  const code = json?.['code']
-  const reason = errorIn(answer)
-  if (typeof code === 'string' && reason !== undefined) return new ApiError(status, code, reason)
-  const text = `Unexpected answer from ${name} (HTTP ${status}). ${reason ?? ''}`
+  const { code, message } = json ?? {}
+  // The message may end with a command to copy, so it stays as it is.
+  if (typeof code === 'string' && typeof message === 'string')
+    return new ApiError(status, code, message)
+  const text = `Unexpected answer from ${name} (HTTP ${status}). ${errorIn(answer) ?? ''}`
   return new ApiError(status, 'ADMIN_REQUEST_UNSUPPORTED', text.trim())
 }

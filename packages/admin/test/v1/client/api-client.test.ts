@@ -66,9 +66,9 @@ it('returns nothing for a reply without content', async () => {
   assert.equal(await callRoute(replying(204, ''), 'DELETE /v1/sessions/:id', input), undefined)
 })
 
-it("throws a refusal with the server's code, also for a stream", async () => {
-  const transport = replying(504, '{"code":"OUTCOME_UNKNOWN","message":"It timed out."}')
-  const expected = { status: 504, code: 'OUTCOME_UNKNOWN', message: 'It timed out.' }
+it("throws a refusal with the server's code and exact message, also for a stream", async () => {
+  const transport = replying(504, '{"code":"OUTCOME_UNKNOWN","message":"Run quorate ls /"}')
+  const expected = { status: 504, code: 'OUTCOME_UNKNOWN', message: 'Run quorate ls /' }
   await assert.rejects(callRoute(transport, 'POST /v1/reload', {}), expected)
   await assert.rejects(openRoute(transport, 'GET /v1/export', { query: { path: '/' } }), expected)
 })
