@@ -34,13 +34,10 @@ export interface ConfigKey {
   readonly reason: string | undefined
   /** Whether the key applies only to ensemble members. A standalone server logs that it has no effect. */
   readonly isOfEnsembles: boolean
-  /** Whether `quorate reload` applies a change. `liveConfigOf` must read such a key. Default false. */
-  readonly isReloadable?: boolean
-  /**
-   * What happens if a key without effect has a non-default value. `note` logs at info level, and `warn` logs a warning. No key has
-   * `refuse`.
-   */
-  readonly whenInert: 'note' | 'warn' | 'refuse'
+  /** Whether `quorate reload` applies a change. `liveConfigOf` must read such a key. */
+  readonly isReloadable: boolean
+  /** What happens if a key without effect has a non-default value. `note` logs at info level, and `warn` logs a warning. */
+  readonly whenInert: 'note' | 'warn'
 }
 
 /** One row of the table. Omitted fields get their defaults from `keysOf`. */
