@@ -22,7 +22,7 @@ const assembly = [
 const consensus = [
   assembly,
   source('consensus'),
-  source('protocol', 'peer'),
+  source('protocol', 'log-codes peer'),
   source('replica', 'composition hold member roles sessions'),
   source('server', 'ensemble membership-store network/peer-ports'),
 ]
@@ -111,7 +111,13 @@ const bundles = [
   'scripts/bundled-libraries.ts',
   source('cli', 'commands.ts exports main.ts'),
 ]
-const tarballs = [bundles, 'scripts/application-package.ts', 'scripts/pack.ts', 'scripts/package-tarballs.ts', 'scripts/prepare']
+const tarballs = [
+  bundles,
+  'scripts/application-package.ts',
+  'scripts/pack.ts',
+  'scripts/package-tarballs.ts',
+  'scripts/prepare',
+]
 const packaging = [
   bundles,
   'deploy/package',

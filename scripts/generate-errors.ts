@@ -4,7 +4,7 @@
  * A package that throws errors with stable codes exports their union as `type …ErrorCode` or `…ErrorName`; each member is on its own
  * line under a comment that says when it is thrown.
  */
-import { logCodes } from '@quorate/consensus/log-codes/log-codes'
+import { logCodes } from '@quorate/protocol/log-codes/log-codes'
 import { readText, sourceFiles } from './repository.ts'
 
 export interface ErrorCodeEntry {

@@ -3,7 +3,7 @@ import {
   type LogArea,
   type LogCodeDescription,
   logCodes,
-} from '@quorate/consensus/log-codes/log-codes'
+} from '@quorate/protocol/log-codes/log-codes'
 
 const sections: Readonly<Record<LogArea, { readonly title: string; readonly intro?: string }>> = {
   process: { title: 'Startup and shutdown' },

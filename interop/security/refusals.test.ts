@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { DevelopmentCa, type IssueOptions } from '@quorate/security/development-ca'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { eventually } from '../../harness/wait.ts'

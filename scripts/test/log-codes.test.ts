@@ -1,7 +1,7 @@
 /** This test is here because the build type-checks this folder. The build fails if a line with an expected error compiles. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { logCodes } from '@quorate/consensus/log-codes/log-codes'
+import { logCodes } from '@quorate/protocol/log-codes/log-codes'
 import type { LogLine, LogSink } from '@quorate/server/logging/server-log'
 import type { RoleEnd } from '../../packages/consensus/src/parts/role-life.ts'
 import { RateLimitedLog } from '../../packages/server/src/logging/rate-limited-log.ts'

@@ -1,5 +1,5 @@
 import { CodedError } from '@quorate/protocol/platform/coded-error'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 
 /** The errors that any endpoint can return. */

@@ -6,7 +6,7 @@
  * 2. Replies are batched, and flushed once per chunk of input, per delivery and per event-loop iteration.
  */
 import type { Proposal } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { takeoverFenceCxid } from '@quorate/consensus/parts/log/takeover-fence'
 import { Perms } from '@quorate/protocol/client/acl'
 import { OpCode } from '@quorate/protocol/client/op-code'

@@ -8,7 +8,7 @@
  * 5. While work makes progress but delays the timers, `keepAlive` replaces their heartbeats. It is the only call that overlaps others.
  */
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type {
   HistoryObserver,
   ServerDriver,

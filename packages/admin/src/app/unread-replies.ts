@@ -7,7 +7,7 @@
  * 4. An array that several readers wait for counts once.
  */
 import type { Socket } from 'node:net'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 
 const stalledMs = 5_000

@@ -1,5 +1,5 @@
 /** Serves `metricsProvider.httpPort`, which offers nothing but `/metrics`. */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 import { RateLimiter } from '../access/rate-limiter.ts'
 import { HttpError, internalError } from '../http-error.ts'

@@ -6,7 +6,7 @@
  *    both work, the directory still stays valid.
  * 3. No failure leaves this class, and a stop does not wait for the directory.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { StoredBackup } from '@quorate/log/backup/stored-backups'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { formatTime } from '@quorate/protocol/platform/message-parts'

@@ -11,7 +11,7 @@ import {
 } from '@quorate/log/disk/data-directories'
 import { printableText } from '@quorate/log/tools/printable-text'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ConfigNotice } from '@quorate/config/problems/config-problem'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { realPathOf } from './service-directories.ts'

@@ -7,7 +7,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { printableText } from '@quorate/log/tools/printable-text'
 import { ConfigError, type ConfigNotice } from '@quorate/config/problems/config-problem'
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { isBucketUrl } from '@quorate/config/storage/bucket-url'
 
 export interface ServiceView {

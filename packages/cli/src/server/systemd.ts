@@ -1,7 +1,7 @@
 /** What a server tells systemd, and how it recognises the journal. */
 import { fstatSync } from 'node:fs'
 import { printableText } from '@quorate/log/tools/printable-text'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 import { loadLibc } from '@quorate/server/platform/libc'
 

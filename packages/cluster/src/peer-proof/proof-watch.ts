@@ -5,8 +5,8 @@
  * 2. A link without a proof never lifts the requirement. It only makes this member check whether the operator has done so.
  */
 import type { DialListener } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
-import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
+import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 import type { MemberServicePorts } from '../join/member-service.ts'
 import { ProofGate, type ProofGatePorts } from './proof-gate.ts'
 import { type ProofPolicy, publicKey, type StoredProof } from './proof-policy.ts'

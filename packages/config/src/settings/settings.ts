@@ -5,7 +5,7 @@
  * 2. zoo.cfg, which overwrites system properties in Apache ZooKeeper too;
  * 3. the command line.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { whyApacheIgnoresLine } from '../values/apache-reading.ts'
 import type { ConfigKey } from '../keys/config-key.ts'
 import { configKeys, findKey, findKeyOfProperty } from '../keys/config-keys.ts'

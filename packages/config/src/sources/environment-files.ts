@@ -4,7 +4,7 @@
  */
 import { globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import {
   ConfigError,

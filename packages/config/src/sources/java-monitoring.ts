@@ -1,6 +1,6 @@
 /** Finds the monitoring that depends on a JVM, and so ends when Quorate replaces Apache ZooKeeper. */
 import { basename } from 'node:path'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ConfigNotice } from '../problems/config-problem.ts'
 import { unknownText } from './shell-syntax.ts'
 

@@ -1,6 +1,6 @@
 /** Collects system properties from every place where the start scripts of ZooKeeper and Kafka, and the JVM itself, look for them. */
 import { dirname, join, resolve } from 'node:path'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ConfigError, type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import {
   type OptionWord,

@@ -3,7 +3,7 @@
  * expands no variable. It also accepts lines that a shell would not, and those keep their meaning here. See ADR 75.
  */
 import { resolve } from 'node:path'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ConfigError, type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import { type ReadFile, readTextFile } from './config-text.ts'
 import { EnvironmentFiles } from './environment-files.ts'

@@ -4,7 +4,7 @@
  * 1. A variable that the process already has keeps its value. The server only adds those that are missing.
  * 2. No message contains a value.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import type { Assignment } from './environment-files.ts'
 import { type Environment, optionVariables } from './java-options.ts'

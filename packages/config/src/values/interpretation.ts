@@ -6,7 +6,7 @@
  * 3. If Apache ZooKeeper starts with the value, Quorate uses the nearest valid value or the default, with a warning.
  * 4. Anything else is an error, and so is an invalid value of a security switch or on the command line.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { apacheTolerates, apacheValueOf, isApacheProperty } from './apache-reading.ts'
 import { isSecuritySwitch } from '../keys/security-requirements.ts'
 import type { ConfigNotice } from '../problems/config-problem.ts'

@@ -1,6 +1,6 @@
 /** Logs a condition that persists, such as a misconfigured peer that keeps reconnecting, at most once per interval. */
 import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
-import type { LogCode } from '../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 const intervalMs = 30_000
 /** Distinct messages per code and interval. More are dropped. */

@@ -4,7 +4,7 @@
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
-import type { LogCode } from '../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Appointment, Clock } from '../engine/peer-link.ts'
 
 /** Why a role ended, and what comes next. */

@@ -9,7 +9,7 @@
 import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
 import { epochOf } from '@quorate/protocol/txn/zxid'
-import type { LogCode } from '../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { isMember } from '../parts/peers/peer-limits.ts'
 import type { ZabPorts, ZabReport } from './zab-ports.ts'
 

@@ -1,5 +1,5 @@
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { LogCode } from '../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '../quorum/membership.ts'
 import type { GrantGate } from '../parts/peers/grant-gate.ts'
 import type { RivalGate } from '../parts/peers/rival-gate.ts'

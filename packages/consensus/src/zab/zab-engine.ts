@@ -10,7 +10,7 @@ import { type Notification, PeerState } from '@quorate/protocol/peer/notificatio
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
-import type { LogCode } from '../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { FastLeaderElection } from './election/fast-leader-election.ts'
 import type { ElectionState } from './election/vote.ts'
 import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-link.ts'

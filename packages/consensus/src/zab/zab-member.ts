@@ -9,7 +9,7 @@ import type {
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
-import type { LogCode } from '../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { engineMismatch, refusingOtherEngines } from '../parts/peers/engine-greeting.ts'
 import { isMember, refuseLink } from '../parts/peers/peer-limits.ts'
 import type { Membership } from '../quorum/membership.ts'

@@ -1,6 +1,6 @@
 /** The log events of Zab's election and of a learner's synchronisation. */
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { LogCode } from '../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ZabReport } from './zab-ports.ts'
 
 /** The server that a learner is connected to, which is the leader or an observer master. */

@@ -1,6 +1,6 @@
 /** Time and logging, from the server or the simulator. */
 import type { Clock } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ReplicaReport } from '@quorate/replica/driver-port'
 
 export interface Environment {

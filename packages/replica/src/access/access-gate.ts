@@ -8,7 +8,7 @@
  * 4. An event without a grant is held. Once the client may see it, it gets the event or is disconnected before any further reply.
  * 5. Held events, and watches that were restored without a grant, are bounded for all connections together.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'

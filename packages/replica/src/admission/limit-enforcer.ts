@@ -7,7 +7,7 @@
  * 3. A limit that only reports changes nothing for any request.
  * 4. A request without a grant uses only the rates of its client's own identity and address.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32, spanEquals } from '@quorate/protocol/jute/bytes'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'

@@ -5,7 +5,7 @@
  * 2. The open chunk is written before a segment is removed, so that the files also keep that position.
  * 3. A loss of changes that the limits would have retained is reported.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { ReplicaReport } from '../driver-port.ts'

@@ -1,5 +1,5 @@
 /** Where a replica keeps its history, and how that history reports to the driver. */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { RecoveryReport } from '@quorate/log/recovery/recovery'
 import { LoadProgressReporter } from '@quorate/log/recovery/sliced-load'
 import type { DiskHistoryOptions } from '../persistence/disk-history-options.ts'

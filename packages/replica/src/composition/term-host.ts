@@ -15,7 +15,7 @@ import type {
   Proposal,
   Term,
 } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ApachePresence } from '@quorate/consensus/engine/engine'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'

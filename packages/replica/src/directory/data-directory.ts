@@ -5,7 +5,7 @@
  * 2. Logs and snapshots go in one chain of background calls, for which a truncation or an installation waits.
  * 3. Whatever the configuration would have kept is reported.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { parseSnapshotName, type SnapshotFile } from '@quorate/log/disk/data-directories'
 import type { Disk, DiskCall, Done, Reply } from '@quorate/log/disk/disk'
 import { asError } from '@quorate/log/log-error'

@@ -5,7 +5,7 @@
  * 1. Frames are sent in the order in which they are written.
  * 2. Nothing is sent while the connection is held (ADR 38), or before its lease allows it (ADR 54).
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { watcherEvent } from '@quorate/protocol/client/client-records'
 import { moveNotice, type MoveNotice } from '@quorate/protocol/client/connect-records'
 import { ErrorCode } from '@quorate/protocol/client/error-code'

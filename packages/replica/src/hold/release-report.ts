@@ -1,5 +1,5 @@
 /** The log line about the connections that a leader change has closed. */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ReplicaReport } from '../driver-port.ts'
 import type { ReleaseReason } from './release-reason.ts'
 

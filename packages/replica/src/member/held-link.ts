@@ -2,7 +2,7 @@
  * The link of a client that has reconfigured the ensemble. It delays output and the close while a membership is being written to disk. A
  * client that has the reply may shut down the removed servers, and a restart from the old files would then wait for them.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
 import type { ClientLink } from '../driver-port.ts'
 

@@ -1,7 +1,7 @@
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import type { Proposal } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import type { StepQueue } from '@quorate/log/disk/steps'
 import type { RecoveryReport } from '@quorate/log/recovery/recovery'

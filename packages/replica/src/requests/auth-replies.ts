@@ -1,5 +1,5 @@
 /** Answers auth packets and SASL tokens, and closes the connection of a client that has been refused. */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { Frame } from '../front/request-view.ts'

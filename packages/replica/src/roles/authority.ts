@@ -3,7 +3,7 @@
  * Everything else (connections, reads, watches, counters) is shared, in {@link ClientService}.
  */
 import type { LeaderTerm, Proposal } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { Tree } from '@quorate/tree/tree'

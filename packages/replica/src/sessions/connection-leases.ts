@@ -9,7 +9,7 @@
  * 5. A confirmation names no session, and a leader ignores those that it has expired. So one that arrives a whole timeout after the last
  *    confirmed activity proves nothing, and the connection is closed.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { ClientLink } from '../driver-port.ts'

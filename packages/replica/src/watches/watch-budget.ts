@@ -6,7 +6,7 @@
  * 2. While the server's memory is full, the watches grow by a small reserve at most. Clients can therefore still renew the watches that
  *    have fired, and restore theirs after a reconnect.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { WatchKind, WatchTable } from '@quorate/tree/watches/watch-table'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'

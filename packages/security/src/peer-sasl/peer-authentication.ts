@@ -6,8 +6,8 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
-import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
+import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 
 export interface DialTarget {
   readonly serverId: number

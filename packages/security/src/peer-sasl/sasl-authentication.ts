@@ -12,7 +12,7 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { SaslClient, SaslServer } from '@quorate/protocol/sasl/sasl-mechanism'
 import type {
   DialTarget,

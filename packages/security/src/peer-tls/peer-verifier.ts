@@ -1,7 +1,7 @@
 /** Decides whether the holder of a trusted certificate is the host, and the server, that it appears to be. */
 import { isIP } from 'node:net'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
-import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
+import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 import type { CertificateHosts } from './certificate-hosts.ts'
 import type { HostAliases } from './host-aliases.ts'
 import { MemberIdentities, type Memberships } from './member-identities.ts'

@@ -2,7 +2,7 @@
 import { ConfigError, printable } from '@quorate/config/problems/config-problem'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { ClientSaslConfig } from '@quorate/config/security/sasl-config'
-import type { LogSink } from '@quorate/consensus/log-codes/log-sink'
+import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 import type { SaslOptions } from '@quorate/replica/replica-options'
 import { digestUsersOf } from './digest-users.ts'
 import { type JaasFile, jaasSection, kerberosModuleOf, readJaasFile } from './jaas.ts'

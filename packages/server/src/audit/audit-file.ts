@@ -18,7 +18,7 @@ import {
 import { dirname } from 'node:path'
 import type { AuditConfig } from '@quorate/config/security/security-config'
 import { absolutePath } from '@quorate/config/storage/paths'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { makeDurableDirectory } from '../disk/durable-directory.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'

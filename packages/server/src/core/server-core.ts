@@ -2,7 +2,7 @@
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { EffectiveSetting } from '@quorate/config/settings/settings'
 import { assignLive, type LiveConfig } from '@quorate/config/reload/live-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import type { ReplicaOptions } from '@quorate/replica/replica-options'
 import { recordFailedLogin } from '../audit/peer-logins.ts'

@@ -1,6 +1,6 @@
 /** Warns periodically while a member is not part of a quorum, and names the voters that it cannot reach. */
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Member } from '@quorate/consensus/quorum/member'
 import type { LogSink } from '../logging/server-log.ts'
 

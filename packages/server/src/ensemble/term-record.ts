@@ -1,6 +1,6 @@
 /** Logs each term (a period in which this member serves under one leader), and keeps its statistics for the four-letter words. */
 import type { Role } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { TermObserver } from '@quorate/replica/composition/server-driver'
 import type { ServerReplica } from '@quorate/replica/composition/server-replica'
 import { counter, metricSet, type MetricSet } from '@quorate/replica/monitoring/metric-set'

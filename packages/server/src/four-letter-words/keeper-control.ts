@@ -8,7 +8,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { KeeperControlWord } from '@quorate/config/admin/words'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LogSink } from '../logging/server-log.ts'
 import type { RequestedSnapshots } from '../storage/requested-snapshots.ts'

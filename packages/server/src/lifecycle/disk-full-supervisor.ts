@@ -12,7 +12,7 @@
  */
 import type { ServerConfig } from '@quorate/config/server-config'
 import { withSecurePort } from '@quorate/config/security/client-tls-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Releasable } from '../storage/data-lock.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'

@@ -1,4 +1,4 @@
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogLine, LogSink } from './server-log.ts'
 
 /** The maximum number of lines written per code and period. */

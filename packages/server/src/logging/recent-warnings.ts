@@ -1,5 +1,5 @@
 /** The latest warnings and errors of a log. A repeated one takes a single entry, so that it does not displace the others. */
-import type { LogLine } from '@quorate/consensus/log-codes/log-sink'
+import type { LogLine } from '@quorate/protocol/log-codes/log-sink'
 
 export interface RecentWarning {
   readonly level: string

@@ -7,7 +7,7 @@
  */
 import { createRequire } from 'node:module'
 import { isatty, WriteStream } from 'node:tty'
-import type { LogLevel, LogLine, LogSink } from '@quorate/consensus/log-codes/log-sink'
+import type { LogLevel, LogLine, LogSink } from '@quorate/protocol/log-codes/log-sink'
 import type { Logger } from 'pino'
 import { withReserve } from '../network/descriptor-reserve.ts'
 import { LogOutput } from './log-output.ts'

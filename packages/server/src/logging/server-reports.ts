@@ -1,6 +1,6 @@
 /** Logs and counts events about the machine and the tree, for standalone servers and ensemble members. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { TreeOptions } from '@quorate/tree/tree'
 import type { LogSink } from './server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'

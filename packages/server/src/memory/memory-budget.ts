@@ -1,5 +1,5 @@
 /** The memory budget of a server, and the shares of it that bound its queues and caches (ADR 0058). */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { LogSink } from '../logging/server-log.ts'
 import { memoryLimitBytes } from './memory-limit.ts'

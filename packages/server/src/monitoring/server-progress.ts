@@ -3,7 +3,7 @@
  * of its lag, on a connection of its own and for as long as the lag lasts.
  */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import {
   logStallMs,
   type Progress,

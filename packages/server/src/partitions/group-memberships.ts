@@ -1,7 +1,7 @@
 /** A data group keeps its membership in the file `membership` in its directory. A group without that file is not stored yet. */
 import { formatNextFile, parseNextFile } from '@quorate/config/membership/dynamic-file'
 import { membershipFileName } from '@quorate/config/membership/membership-files'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import type { Disk } from '@quorate/log/disk/disk'
 import { writeFileAtomically } from '@quorate/log/disk/epoch-files'

@@ -1,7 +1,7 @@
 /** The messages between the main thread and a data group's thread. Links opened by the main thread have odd IDs. */
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { LiveConfig } from '@quorate/config/reload/live-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LinkKind } from '@quorate/partition/hosting/local-replicas'
 import type { GroupId } from '@quorate/partition/model/records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'

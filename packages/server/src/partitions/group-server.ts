@@ -6,7 +6,7 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { GroupReplica } from '@quorate/partition/hosting/group-replica'
 import type { LinkKind } from '@quorate/partition/hosting/local-replicas'
 import { UnitPatterns } from '@quorate/partition/model/unit-patterns'

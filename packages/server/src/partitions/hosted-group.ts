@@ -1,7 +1,7 @@
 /** The server's handle on one running data group, on whichever thread. It relays the group's reports. */
 import { LogError } from '@quorate/log/log-error'
 import type { LiveConfig } from '@quorate/config/reload/live-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { GroupId } from '@quorate/partition/model/records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { AuditSink } from '@quorate/replica/audit/audit-event'

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { type ConfigNotice, printable } from '@quorate/config/problems/config-problem'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { isJavaSubject } from '@quorate/config/security/security-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 /** One kind of administrator. */
 interface Login {

@@ -1,7 +1,7 @@
 /** The first steps of a start: resolves the directories, locks them, and warns if data seems to be missing. */
 import type { ServerConfig } from '@quorate/config/server-config'
 import { absolutePath } from '@quorate/config/storage/paths'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import type { Releasable } from './data-lock.ts'
 import type { Machine } from '../machine.ts'

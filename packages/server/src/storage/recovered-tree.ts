@@ -1,6 +1,6 @@
 /** Loads a server's tree from disk without starting the server. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import { StepQueue } from '@quorate/log/disk/steps'
 import type { Recovery } from '@quorate/log/recovery/recovery'

@@ -1,6 +1,6 @@
 /** The log, snapshots and store of one replica: a server's only one, or one group of a partitioned server. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import { whenDiskIdle } from '@quorate/log/disk/background'
 import type { DiskStorage } from '@quorate/replica/composition/disk-storage'

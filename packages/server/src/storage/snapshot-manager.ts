@@ -5,7 +5,7 @@
  * is also in the log; Apache ZooKeeper stops with exit code 10.
  */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
 import type { Disk } from '@quorate/log/disk/disk'
 import { snappyStreamCompressor } from '@quorate/log/snapshot/snappy-writer'

@@ -1,5 +1,5 @@
 /** Runs the production manager of a replica's files as a real server does, and shows the checkers each removal. */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ServerDriver } from '@quorate/replica/composition/server-driver'
 import type { ServerReplica } from '@quorate/replica/composition/server-replica'

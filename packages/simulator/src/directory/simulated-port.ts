@@ -1,5 +1,5 @@
 /** The files of one process, as the production manager reaches them. The store's checkpoints appear as folders that take no space. */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { SnapshotFile } from '@quorate/log/disk/data-directories'
 import type { Disk, DiskCall, Done, Reply } from '@quorate/log/disk/disk'
 import type { Inventory, ListedFile } from '@quorate/log/directory/inventory'

@@ -1,7 +1,7 @@
 /** What all engines decide alike when they send or receive a whole state. */
 import type { SnapshotStore, StateImage } from '../../engine/engine-ports.ts'
 import type { Appointment } from '../../engine/peer-link.ts'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 /** Opens the state in the fastest format that the peer accepts. */
 export function openImageFor(

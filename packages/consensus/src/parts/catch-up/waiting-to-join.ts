@@ -1,6 +1,6 @@
 /** What every engine reports while a server without data has no leader to catch up with. */
 import type { EngineReport } from '../../engine/engine-ports.ts'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 export const waitingToJoin: EngineReport<LogCode> = {
   level: 'warn',

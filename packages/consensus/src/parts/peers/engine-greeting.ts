@@ -4,7 +4,7 @@ import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import type { ConsensusName } from '../../engine/engine.ts'
 import type { EngineReport } from '../../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 /** "RAFT" and "PAXO". */
 export const greetingByEngine = { raft: 0x52_41_46_54, paxos: 0x50_41_58_4f } as const

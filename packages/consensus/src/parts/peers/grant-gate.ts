@@ -7,7 +7,7 @@
 import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import type { EnginePorts, EngineReport } from '../../engine/engine-ports.ts'
 import type { Proposal } from '../../engine/terms.ts'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '../../quorum/membership.ts'
 import { serverOfLearner } from './diskless-id.ts'
 import type { ProposalWindow } from '../log/proposal-window.ts'

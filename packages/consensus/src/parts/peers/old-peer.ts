@@ -1,6 +1,6 @@
 /** An ensemble rolls only from the previous release. A server that has evidence of an older peer reports it with this event. */
 import type { EngineReport } from '../../engine/engine-ports.ts'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 /** The oldest release of Quorate that may run in an ensemble with this one. */
 export const oldestPeerRelease = '0.9.0'

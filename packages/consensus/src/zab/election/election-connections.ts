@@ -16,7 +16,7 @@ import type { ElectionRefusal } from '@quorate/protocol/peer/election-refusal'
 import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type {
   Appointment,
   Clock,

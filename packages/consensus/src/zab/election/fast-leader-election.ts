@@ -15,7 +15,7 @@
 import { type Notification, notificationVersion, noVote } from '@quorate/protocol/peer/notification'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Appointment, Clock } from '../../engine/peer-link.ts'
 import { isFollower } from '../../quorum/membership.ts'
 import type { ElectionTransport, ZabReport } from '../zab-ports.ts'

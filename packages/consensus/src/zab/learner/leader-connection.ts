@@ -2,7 +2,7 @@
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { LeaderSilence, type LeaderPhase } from '../../parts/liveness/leader-silence.ts'
 import { reachCheckMs, watchReach } from '../../parts/liveness/reach-watch.ts'
 import { type ChannelOwner, PacketChannel } from '../../parts/peers/packet-channel.ts'

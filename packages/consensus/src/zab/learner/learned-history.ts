@@ -12,7 +12,7 @@
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { epochOf, makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { membershipInNode, parseMembership } from '../../quorum/parse-membership.ts'

@@ -9,7 +9,7 @@
  * 3. A resumed session is served only after all its groups have fenced its earlier connections.
  * 4. `close` and `drop` only record the decision and stop the tasks. The connection releases everything else at the end of the event.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import {
   Capability,
   connectRequest,

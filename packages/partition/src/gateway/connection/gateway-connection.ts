@@ -7,7 +7,7 @@
  * 2. One event is handled at a time: `#advance` is never re-entered.
  * 3. Any part may decide to close the connection, but only `#endEvent` tears it down. So no part's state is cleared while it runs.
  */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { Capability } from '@quorate/protocol/client/connect-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { EventType } from '@quorate/protocol/client/watch-event'

@@ -1,6 +1,6 @@
 /** What a replica's journal needs from the other members of its group, and gives to them: missing entries, and who made a change. */
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { PeerDriver, ServerDriver } from '../../composition/server-driver.ts'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 import { chunksBefore, exportChunks, GapFiller } from './gap-filler.ts'

@@ -8,7 +8,7 @@
  */
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { buffer, int, record, vector, zxid } from '@quorate/protocol/jute/codec'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { ServerDriver } from '../../composition/server-driver.ts'

@@ -11,7 +11,7 @@
  */
 import type { MembershipStore, SnapshotStore } from '@quorate/consensus/engine/engine-ports'
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'

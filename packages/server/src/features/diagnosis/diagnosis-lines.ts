@@ -1,5 +1,5 @@
 /** The log events that explain an expired session and a slow request. */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { opName } from '@quorate/protocol/client/op-code'
 import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import type { AnsweredRequest } from '@quorate/replica/monitoring/service-observer'

@@ -2,7 +2,7 @@
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
 import type { Role } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { formatHostPort } from '@quorate/protocol/peer/host-port'

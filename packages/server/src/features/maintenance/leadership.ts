@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { EngineStatus } from '@quorate/consensus/engine/engine'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { isLearnerInSync } from '@quorate/consensus/quorum/health'
 import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import type { GroupStatus } from '@quorate/partition/model/commands'

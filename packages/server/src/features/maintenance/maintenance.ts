@@ -8,7 +8,7 @@
  * Compatibility: a stop signal drains the server first. Apache ZooKeeper exits at once.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import type { Ensemble } from '../../ensemble/ensemble.ts'
 import { carefulAnswerMs, type Questions } from '../../ensemble/peer-questions.ts'

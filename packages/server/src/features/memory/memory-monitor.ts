@@ -8,7 +8,7 @@
  */
 import type { ServerConfig } from '@quorate/config/server-config'
 import { isBucketUrl } from '@quorate/config/storage/bucket-url'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { alignedDelayMs } from '../../event-loop/timers.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import { inMebibytes, memoryBudgetOf, structureBytesOf } from '../../memory/memory-budget.ts'

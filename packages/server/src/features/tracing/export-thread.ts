@@ -3,7 +3,7 @@
  * state of an application that embeds the server. It starts with the first span.
  */
 import { Worker } from 'node:worker_threads'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { entryScript } from '@quorate/protocol/platform/entry-point'
 import type { LogSink } from '../../logging/server-log.ts'
 import { buildVersion } from '../../monitoring/server-version.ts'

@@ -1,5 +1,5 @@
 /** Reads `quorate.traces.endpoint` and the OpenTelemetry variables that decide whether and what a server traces. The SDK reads the others. */
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '../../logging/server-log.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>

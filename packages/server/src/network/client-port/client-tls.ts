@@ -1,6 +1,6 @@
 /** TLS for the client ports of one server. This module is loaded only if a port uses TLS. */
 import type { ClientTlsConfig } from '@quorate/config/security/client-tls-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { TlsCredentials } from '@quorate/security/tls/credentials'
 import type { LogSink } from '../../logging/server-log.ts'
 import type { Accepted } from '../sockets/acceptance.ts'

@@ -3,7 +3,7 @@
  * other protocols that reach this port read as a length far above any limit.
  */
 import { type FourLetterWord, isKeeperWord } from '@quorate/config/admin/words'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { telnetCloseCode, wordOf } from '../../four-letter-words/word.ts'
 
 export type DetectedProtocol =

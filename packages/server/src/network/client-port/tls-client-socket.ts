@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { ClientTlsConfig } from '@quorate/config/security/client-tls-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { describeTlsError } from '@quorate/security/tls/tls-errors'
 import type { TlsCredentials } from '@quorate/security/tls/credentials'
 import { acceptTls } from '@quorate/security/tls/secure-sockets'

@@ -4,7 +4,7 @@ import { TLSSocket } from 'node:tls'
 import { type NameService, plainAddress } from '@quorate/client/node/host-resolver'
 import type { PeerTlsConfig } from '@quorate/config/security/peer-tls-config'
 import type { PeerLinkListener } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { describeTlsError } from '@quorate/security/tls/tls-errors'
 import {
   assertTrusted,

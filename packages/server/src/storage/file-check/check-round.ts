@@ -11,7 +11,7 @@ import { access, constants } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { EngineStatus } from '@quorate/consensus/engine/engine'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import {
   type DataFile,
   listLogs,

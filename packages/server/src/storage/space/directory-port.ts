@@ -2,7 +2,7 @@
 import { rm, stat } from 'node:fs/promises'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { isSameFileSystem } from '@quorate/config/storage/paths'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { SnapshotFile } from '@quorate/log/disk/data-directories'
 import type { Disk, Done, Reply } from '@quorate/log/disk/disk'
 import { fileKinds } from '@quorate/log/directory/file-kinds'

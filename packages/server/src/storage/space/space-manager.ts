@@ -3,7 +3,7 @@
  * fast the log may grow. It removes nothing by itself.
  */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import type { Volume } from '@quorate/log/directory/file-kinds'
 import { bytesOf, ofKind } from '@quorate/log/directory/inventory'

@@ -1,6 +1,6 @@
 /** Tells the operator when the server cannot keep enough disk space free by itself. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { mayPurgeEarly } from '@quorate/log/directory/removal'
 import type { SpacePlan, VolumePlan } from '@quorate/replica/directory/space-plan'
 import type { LogSink } from '../../logging/server-log.ts'

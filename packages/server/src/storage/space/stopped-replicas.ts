@@ -1,7 +1,7 @@
 /** Frees disk space while a full disk keeps the replicas of a server from running. */
 import type { ServerConfig } from '@quorate/config/server-config'
 import { isSameFileSystem } from '@quorate/config/storage/paths'
-import type { LogCode } from '@quorate/consensus/log-codes/log-codes'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { replyOf } from '@quorate/log/disk/background'
 import { DataDirectory } from '@quorate/replica/directory/data-directory'
 import { runTask } from '@quorate/replica/directory/disk-task'

@@ -1,8 +1,7 @@
 /**
  * Every code that a server can log. To add one, add a row and run `npm run generate`, which writes docs/reference/log-events.md.
  *
- * The table is in this package because every server depends on it and no client does. The log package cannot import it: its events
- * have literal codes, which the compiler checks where they are passed on.
+ * The table is in the lowest package, so that every part of a server can use its codes. The client does not import it.
  */
 
 /** The section of the reference that lists a code. `roles` is for the reasons why a server stops leading, following or observing. */
