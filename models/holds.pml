@@ -258,7 +258,7 @@ end:
 #ifndef WITHOUT_LEADER_NOTICING_MOVE /* LeaderAuthority.termEnded */
         :: leader == at && connections[at].phase == OPEN && owner != NONE && owner != at -> connections[at].isSuperseded = true
 #endif
-#ifndef WITHOUT_RELEASE_ON_TRUNCATION /* TermHost.historyChanges */
+#ifndef WITHOUT_RELEASE_ON_TRUNCATION /* TermHost.ledgerChanges */
         :: servers[at].applied > committed -> release(connections[at])
 #endif
         :: else

@@ -107,7 +107,7 @@ test('a file beside the listed folders selects the suites of those folders', () 
     ['replica/src/driver-port.ts', 'replica/src/member/held-link.ts'],
     ['tree/src/tree.ts', 'tree/src/store/node-store.ts'],
     ['tree/src/tree.ts', 'tree/src/outcomes/outcome-table.ts'],
-    ['replica/src/persistence/disk-history.ts', 'replica/src/persistence/damage'],
+    ['replica/src/persistence/disk-ledger.ts', 'replica/src/persistence/damage'],
     ['server/src/server.ts', 'server/src/features/tracing/txn-timer.ts'],
   ]) {
     const names = affectedBy(`packages/${file}`)

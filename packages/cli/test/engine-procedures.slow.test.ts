@@ -12,7 +12,7 @@ import { runTool } from './tool-run.ts'
 const createEnsemble = useEnsembles(scratchFolder())
 
 const limits = { timeout: 60_000 }
-const isHistoryFile = (name: string): boolean => /^(snapshot|log)\./.test(name)
+const isLedgerFile = (name: string): boolean => /^(snapshot|log)\./.test(name)
 
 function created(name: string, size: number, settings: string): Promise<DiskEnsemble> {
   return createEnsemble(name, participants(size), `preAllocSize=0\n${settings}`)
@@ -22,8 +22,8 @@ function filesOf(ensemble: DiskEnsemble, id: number): string {
   return join(ensemble.dataDirectory(id), 'version-2')
 }
 
-function copyHistory(from: string, to: string): void {
-  for (const name of readdirSync(from).filter(isHistoryFile))
+function copyLedger(from: string, to: string): void {
+  for (const name of readdirSync(from).filter(isLedgerFile))
     cpSync(join(from, name), join(to, name))
 }
 
@@ -54,15 +54,15 @@ for (const consensus of ['raft', 'paxos']) {
       const backup = join(ensemble.root, 'backup')
       await ensemble.start(1, 2, 3)
       await ensemble.through(1, (zk) => zk.create('/saved', ''))
-      copyHistory(filesOf(ensemble, 1), backup)
+      copyLedger(filesOf(ensemble, 1), backup)
       for (const isInPlace of [true, false]) {
         await ensemble.through(2, (zk) => zk.create('/mistake', ''))
         await ensemble.stopAll()
         for (const directory of ensemble.ids.map((id) => filesOf(ensemble, id))) {
           for (const name of readdirSync(directory))
-            if (!isInPlace || isHistoryFile(name) || name === 'durableMark')
+            if (!isInPlace || isLedgerFile(name) || name === 'durableMark')
               rmSync(join(directory, name))
-          copyHistory(backup, directory)
+          copyLedger(backup, directory)
         }
         if (!isInPlace) await convertAll(ensemble, consensus)
         await ensemble.start(1, 2, 3)

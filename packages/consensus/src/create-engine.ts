@@ -11,10 +11,10 @@ import { ZabMember } from './zab/zab-member.ts'
 
 export { ZabShadow } from './zab/zab-shadow.ts'
 
-/** Creates the standalone engine over a history that has been loaded. */
+/** Creates the standalone engine over a ledger that has been loaded. */
 export function createEngine(name: 'standalone', ports: StandalonePorts): Engine
 /**
- * Creates an engine over a history that has been loaded. It does nothing until it is started.
+ * Creates an engine over a ledger that has been loaded. It does nothing until it is started.
  * @throws EngineError DATA_ENGINE_MISMATCH, ENGINE_UNSUPPORTED
  */
 export function createEngine(name: EngineName, options: EngineOptions, ports: EnginePorts): Engine

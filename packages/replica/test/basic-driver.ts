@@ -1,11 +1,11 @@
 /** The parts of a driver and of an observer that most tests do not vary. */
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
-import type { HistoryObserver, ServerDriver } from '../src/composition/server-driver.ts'
+import type { LedgerObserver, ServerDriver } from '../src/composition/server-driver.ts'
 
 /** A driver without observers, with enough disk space, whose fsyncs complete within the current event. */
 export abstract class BasicDriver implements Partial<ServerDriver> {
   readonly termObserver = undefined
-  readonly historyObserver = undefined
+  readonly ledgerObserver = undefined
   readonly alignedDelayMs = undefined
   readonly isShortOfSpace = false
 
@@ -20,7 +20,7 @@ export abstract class BasicDriver implements Partial<ServerDriver> {
   }
 }
 
-export const quietObserver: HistoryObserver = {
+export const quietObserver: LedgerObserver = {
   ignoresReplay: false,
   replaying() {},
   appended() {},

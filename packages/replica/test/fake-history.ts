@@ -4,7 +4,7 @@ import type { Proposal } from '@quorate/consensus/engine/terms'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import type { Tree } from '@quorate/tree/tree'
-import type { StandaloneHistory } from '../src/persistence/member-history.ts'
+import type { StandaloneLedger } from '../src/persistence/member-ledger.ts'
 import type { Replayed } from '../src/persistence/snapshot-schedule.ts'
 
 export interface FakeLog {
@@ -13,7 +13,7 @@ export interface FakeLog {
   sync(upTo: Zxid): void
 }
 
-export class FakeHistory implements StandaloneHistory {
+export class FakeHistory implements StandaloneLedger {
   readonly hardState: undefined = undefined
   readonly checkpointState: undefined = undefined
   readonly tree: Tree

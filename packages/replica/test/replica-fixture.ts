@@ -202,7 +202,7 @@ export class TestReplica extends BasicDriver implements ServerDriver, ClientWorl
   wallMs = 1_700_000_000_000
   /** Completes the snapshot that is being written. */
   endSnapshot: (() => void) | undefined
-  readonly #history: FakeHistory
+  readonly #ledger: FakeHistory
   #timers: { readonly atMs: number; readonly run: () => void }[] = []
   #syncing: Zxid | undefined
   #isTurnEndWanted = false
@@ -215,11 +215,11 @@ export class TestReplica extends BasicDriver implements ServerDriver, ClientWorl
   ) {
     super()
     this.tree = tree
-    this.#history = new FakeHistory(this, tree, start)
+    this.#ledger = new FakeHistory(this, tree, start)
     this.replica = new ServerReplica({
       options: { ...testOptions, ...options },
       driver: this,
-      storage: this.#history,
+      storage: this.#ledger,
       isDiskless: start.isDiskless === true,
     })
     this.replica.start(() => {})
@@ -292,7 +292,7 @@ export class TestReplica extends BasicDriver implements ServerDriver, ClientWorl
     const upTo = this.#syncing
     if (upTo === undefined) throw new Error('no fsync is in flight')
     this.#syncing = undefined
-    this.#history.synced(upTo)
+    this.#ledger.synced(upTo)
     this.endTurn()
   }
 

@@ -10,7 +10,7 @@
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type {
-  HistoryObserver,
+  LedgerObserver,
   ServerDriver,
   TermObserver,
 } from '@quorate/replica/composition/server-driver'
@@ -35,7 +35,7 @@ export interface ReplicaDriverOptions {
   /** Whether clients may connect while this server leads. Default true. */
   readonly leaderServes?: boolean | undefined
   readonly log: LogSink<LogCode>
-  readonly historyObserver?: HistoryObserver | undefined
+  readonly ledgerObserver?: LedgerObserver | undefined
   readonly termObserver?: TermObserver | undefined
   /** Called after each event that may have changed the replica's state. */
   readonly eventEnded?: () => void
@@ -50,7 +50,7 @@ export interface ReplicaDriverOptions {
 
 export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConnection> {
   readonly replica: ServerReplica
-  readonly historyObserver: HistoryObserver | undefined
+  readonly ledgerObserver: LedgerObserver | undefined
   readonly termObserver: TermObserver | undefined
   readonly alignedDelayMs: typeof alignedDelayMs = alignedDelayMs
   readonly #options: ReplicaDriverOptions
@@ -67,7 +67,7 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
 
   constructor(options: ReplicaDriverOptions) {
     this.#options = options
-    this.historyObserver = options.historyObserver
+    this.ledgerObserver = options.ledgerObserver
     this.termObserver = options.termObserver
     const parts = options.replica(this)
     this.replica = options.compose?.(parts) ?? new ServerReplica(parts)

@@ -10,7 +10,7 @@ import { type Membership, membershipOf } from '@quorate/consensus/quorum/members
 import { ZabShadow } from '@quorate/consensus/zab/zab-shadow'
 import { StepQueue } from '@quorate/log/disk/steps'
 import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
-import type { HistoryObserver } from '@quorate/replica/composition/server-driver'
+import type { LedgerObserver } from '@quorate/replica/composition/server-driver'
 import type { EnsembleParts } from '@quorate/replica/member/ensemble-deployment'
 import { LargeNodes } from '@quorate/replica/monitoring/large-nodes'
 import type { PeerAuthentication } from '@quorate/security/peer-sasl/peer-authentication'
@@ -35,7 +35,7 @@ export interface ShadowReplicaOptions {
   readonly log: LogSink
   /** Given if the leader may require a proof on its peer ports, which Apache ZooKeeper never does. */
   readonly proof?: { readonly secretFile: string | undefined } | undefined
-  readonly observer: Pick<HistoryObserver, 'applied' | 'loaded'>
+  readonly observer: Pick<LedgerObserver, 'applied' | 'loaded'>
   /** Called before `observer.applied` for the same transaction. */
   readonly digestMismatched: TreeNotices['digestMismatched']
 }
@@ -111,7 +111,7 @@ export class ShadowReplica {
         storage: { ...storage, treeOptions: { ...storage.treeOptions, digestMismatched } },
         ensemble: this.#ensembleParts(),
       }),
-      historyObserver: {
+      ledgerObserver: {
         ...observer,
         ignoresReplay: true,
         replaying() {},

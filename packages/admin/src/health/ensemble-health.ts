@@ -123,5 +123,5 @@ function healthOf(member: ObservedMember, isBehind: boolean): MemberHealth {
 
 /** Whether the member reports something that degrades the ensemble although the member itself may be ok. */
 function hasOtherProblem({ memory, disk, dataProblems = [] }: ObservedMember): boolean {
-  return (memory ?? disk) !== undefined || dataProblems.some(({ histories }) => histories)
+  return (memory ?? disk) !== undefined || dataProblems.some(({ ledgers }) => ledgers)
 }

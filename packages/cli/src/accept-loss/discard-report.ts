@@ -1,12 +1,12 @@
 /** The output of `quorate accept-loss --discard`. */
 import type { LossRequest } from '@quorate/data-tools/accept-loss/accept-loss'
-import { discardHistory } from '@quorate/data-tools/accept-loss/discard-history'
-import type { HistoryDiscard } from '@quorate/data-tools/accept-loss/history-discard'
+import { discardLedger } from '@quorate/data-tools/accept-loss/discard-ledger'
+import type { LedgerDiscard } from '@quorate/data-tools/accept-loss/ledger-discard'
 import { printableText } from '@quorate/log/tools/printable-text'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 
 export async function runDiscard(request: LossRequest, say: (line: string) => void): Promise<void> {
-  await discardHistory(request, (discard) => {
+  await discardLedger(request, (discard) => {
     say(printableText(discard.replica.dataDir))
     for (const line of describe(discard)) say(printableText(`  ${line}`))
   })
@@ -17,7 +17,7 @@ export async function runDiscard(request: LossRequest, say: (line: string) => vo
   )
 }
 
-function* describe(discard: HistoryDiscard): Generator<string> {
+function* describe(discard: LedgerDiscard): Generator<string> {
   const { highestZxid, hasGroups, engineFiles, folders } = discard
   const groups = hasGroups ? ', and all data groups' : ''
   yield `Discard: all transactions, up to at least zxid 0x${formatZxid(highestZxid)}${groups}`

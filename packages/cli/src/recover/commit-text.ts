@@ -12,7 +12,7 @@ import { membershipToJson } from './plan-json.ts'
 export function commitLines(plan: RecoveryPlan): readonly string[] {
   const { survivors, start, epoch, newMembership } = plan
   return [
-    `Done. The survivors continue from zxid 0x${formatZxid(start.history.lastZxid)}, the history of server ${start.serverId}, in an epoch after ${epoch}, with voters ${labelsIn(newMembership, ...newMembership.quorums.voterIds)}.`,
+    `Done. The survivors continue from zxid 0x${formatZxid(start.ledger.lastZxid)}, the history of server ${start.serverId}, in an epoch after ${epoch}, with voters ${labelsIn(newMembership, ...newMembership.quorums.voterIds)}.`,
     'The original versions of the changed files are in:',
     ...survivors.map(({ dataDir }) => `  ${backupFolder(dataDir, epoch)}`),
     ...startLines(plan),
@@ -63,7 +63,7 @@ export function commitToJson(plan: RecoveryPlan): Readonly<Record<string, unknow
   return {
     committed: true,
     startFrom: start.serverId,
-    lastZxid: `0x${formatZxid(start.history.lastZxid)}`,
+    lastZxid: `0x${formatZxid(start.ledger.lastZxid)}`,
     newEpoch: epoch,
     newMembership: membershipToJson(newMembership),
     backups: survivors.map(({ dataDir }) => backupFolder(dataDir, epoch)),

@@ -1,8 +1,8 @@
 /**
- * Explains what does and does not prevent returning lost servers from continuing with the old history.
+ * Explains what does and does not prevent returning lost servers from continuing with the old ledger.
  *
  * A returning server asks every server of its old membership for a leader. A survivor answers with the new membership, whose version is
- * later. With `reconfigEnabled`, the server adopts it, has no vote in it, and is synchronised to the new history. Nothing stops a quorum of
+ * later. With `reconfigEnabled`, the server adopts it, has no vote in it, and is synchronised to the new ledger. Nothing stops a quorum of
  * the old membership whose servers never reach a survivor or do not adopt memberships. With Raft and Paxos, the survivors have a new
  * consensus ID, so they refuse a returning server instead.
  */

@@ -90,7 +90,7 @@ function repairsToJson({ removedGroups, repairs }: PartitionedPlan): Json {
 function groupLines(plan: PartitionedPlan, own: GroupPlan, listedMax: number): readonly string[] {
   const { group, hasQuorum, survivors } = own
   const title = groupName(group).toUpperCase()
-  const problems = survivors.flatMap(({ name, history: { problem } }) =>
+  const problems = survivors.flatMap(({ name, ledger: { problem } }) =>
     problem === undefined ? [] : `  ${name.text} CANNOT BE USED: ${problem}`,
   )
   if (hasQuorum) return [`${title} has a quorum, and loses no acknowledged write.`, ...problems, '']

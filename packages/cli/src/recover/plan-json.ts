@@ -18,8 +18,8 @@ export function planToJson(plan: PlanReport): Readonly<Record<string, unknown>> 
     notOnAllSurvivors: plan.lone.map(uniqueToJson),
     ...(!plan.hasQuorum && {
       startFrom: plan.start.serverId,
-      lastZxid: hex(plan.start.history.lastZxid),
-      lastTimeMs: plan.start.history.lastTimeMs ?? null,
+      lastZxid: hex(plan.start.ledger.lastZxid),
+      lastTimeMs: plan.start.ledger.lastTimeMs ?? null,
       newEpoch: plan.epoch,
       epochGap,
       newMembership: membershipToJson(plan.newMembership),
@@ -30,21 +30,21 @@ export function planToJson(plan: PlanReport): Readonly<Record<string, unknown>> 
 }
 
 function survivorToJson(survivor: Survivor): Readonly<Record<string, unknown>> {
-  const { history, configuration } = survivor
+  const { ledger, configuration } = survivor
   return {
     serverId: survivor.serverId,
     configFile: configuration?.path ?? null,
     dataDir: survivor.dataDir,
     dataLogDir: survivor.dataLogDir,
-    acceptedEpoch: history.acceptedEpoch,
-    currentEpoch: history.currentEpoch,
-    lastZxid: hex(history.lastZxid),
-    lastTimeMs: history.lastTimeMs ?? null,
-    snapshotZxid: history.snapshotZxid === undefined ? null : hex(history.snapshotZxid),
+    acceptedEpoch: ledger.acceptedEpoch,
+    currentEpoch: ledger.currentEpoch,
+    lastZxid: hex(ledger.lastZxid),
+    lastTimeMs: ledger.lastTimeMs ?? null,
+    snapshotZxid: ledger.snapshotZxid === undefined ? null : hex(ledger.snapshotZxid),
     membershipVersion: configuration === undefined ? null : hex(configuration.committed.version),
     reconfigEnabled: configuration?.isReconfigEnabled ?? null,
-    notices: history.notices,
-    problem: history.problem ?? null,
+    notices: ledger.notices,
+    problem: ledger.problem ?? null,
   }
 }
 

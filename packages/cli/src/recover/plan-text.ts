@@ -1,6 +1,6 @@
 /** The plan as text: what survived, what may be lost, what a commit would do, and how to handle the lost servers. */
 import { hex } from '@quorate/client/node/json-fields'
-import { hasSameHistory } from '@quorate/data-tools/recover/new-membership'
+import { hasSameLedger } from '@quorate/data-tools/recover/new-membership'
 import {
   hasJoined,
   type PlanReport,
@@ -71,27 +71,27 @@ function survivorLines(plan: PlanReport): readonly string[] {
 }
 
 function survivorText(survivor: Survivor, { start, membership }: PlanReport): readonly string[] {
-  const { serverId, dataDir, history } = survivor
-  const { lastZxid, snapshotZxid } = history
+  const { serverId, dataDir, ledger } = survivor
+  const { lastZxid, snapshotZxid } = ledger
   const chosen = survivor === start ? '  <- the best history' : ''
   const snapshot = snapshotZxid === undefined ? 'none' : hex(snapshotZxid)
   return [
     `  server ${labelsIn(membership, serverId)}  ${dataDir}`,
-    `    last zxid ${hex(lastZxid)}${timeText(history.lastTimeMs)}, ${epochsText(history)}, newest snapshot ${snapshot}${chosen}`,
-    ...history.notices.map((notice) => `    note: ${notice}`),
-    ...(history.problem === undefined ? [] : [`    CANNOT BE USED: ${history.problem}`]),
+    `    last zxid ${hex(lastZxid)}${timeText(ledger.lastTimeMs)}, ${epochsText(ledger)}, newest snapshot ${snapshot}${chosen}`,
+    ...ledger.notices.map((notice) => `    note: ${notice}`),
+    ...(ledger.problem === undefined ? [] : [`    CANNOT BE USED: ${ledger.problem}`]),
   ]
 }
 
-function epochsText({ engine, currentEpoch, acceptedEpoch }: Survivor['history']): string {
+function epochsText({ engine, currentEpoch, acceptedEpoch }: Survivor['ledger']): string {
   if (engine === 'raft') return `Raft term ${acceptedEpoch}`
   if (engine === 'paxos') return `accepted Paxos ballot ${currentEpoch}, promised ${acceptedEpoch}`
   return `currentEpoch ${currentEpoch}, acceptedEpoch ${acceptedEpoch}`
 }
 
 function quorumLines({ membership, survivors, start }: PlanReport): readonly string[] {
-  const isEmpty = ({ history }: Survivor): boolean =>
-    history.lastZxid === 0 && start.history.lastZxid > 0
+  const isEmpty = ({ ledger }: Survivor): boolean =>
+    ledger.lastZxid === 0 && start.ledger.lastZxid > 0
   const disk = survivors.every(hasJoined)
     ? 'an empty data directory and --join'
     : 'a data directory that contains only its myid'
@@ -108,12 +108,12 @@ function quorumLines({ membership, survivors, start }: PlanReport): readonly str
 
 function lossLines(plan: PlanReport): readonly string[] {
   const { start, commonZxid, isRepeated, lost, survivors } = plan
-  const { lastZxid, lastTimeMs } = start.history
+  const { lastZxid, lastTimeMs } = start.ledger
   const common =
     commonZxid === undefined
       ? 'No transaction is known to be on all survivors.'
       : `The last transaction that all survivors have is ${hex(commonZxid)}.`
-  const emptied = survivors.filter((one) => one !== start && one.history.lastZxid === 0)
+  const emptied = survivors.filter((one) => one !== start && one.ledger.lastZxid === 0)
   const lostVoters = [
     ...lost.filter(({ isVoter }) => isVoter).map(({ id }) => id),
     ...emptied.map(({ serverId }) => serverId),
@@ -161,7 +161,7 @@ export function effectLines(plan: PlanReport): readonly string[] {
   const { consensus, start, epoch, newMembership, survivors } = plan
   const { voterIds } = newMembership.quorums
   const others = survivors
-    .filter((one) => !hasSameHistory(one, start))
+    .filter((one) => !hasSameLedger(one, start))
     .map(({ serverId }) => serverId)
   return [
     `  The ensemble uses the history of server ${start.serverId}${others.length === 0 ? '' : `; ${others.map((id) => `server ${id}`).join(', ')} will synchronise with it on joining`}.`,

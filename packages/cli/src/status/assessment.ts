@@ -10,7 +10,7 @@ import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import type { ServingMember } from '@quorate/server/four-letter-words/probe-member'
 import { weakPointsOf } from '@quorate/consensus/quorum/weak-points'
 import { dataNotes } from './data-notes.ts'
-import { conflictsOf, historyNotes } from './history-notes.ts'
+import { conflictsOf, ledgerNotes } from './ledger-notes.ts'
 import { observationOf, type Survey, type SurveyedMember } from './survey.ts'
 
 export type Health = 'healthy' | 'degraded' | 'no-quorum' | 'unreachable'
@@ -38,7 +38,7 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     members.some(({ health }) => healths.includes(health))
   const weakPoints = weakPointsOf(survey.discovery?.membership)
   const notes = [
-    ...historyNotes(conflictsOf(members)),
+    ...ledgerNotes(conflictsOf(members)),
     ...dataNotes(members),
     ...stallNotes(members),
     ...weakPoints.sentences,

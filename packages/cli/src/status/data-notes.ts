@@ -13,7 +13,7 @@ export function dataProblemsOf({ probe }: SurveyedMember): readonly DataProblem[
 }
 
 export function dataNotes(members: readonly SurveyedMember[]): string[] {
-  const problems = members.flatMap(dataProblemsOf).filter(({ histories }) => !histories)
+  const problems = members.flatMap(dataProblemsOf).filter(({ ledgers }) => !ledgers)
   const notes = [...new Set(problems.map(describeDataProblem))]
   const serving = members.flatMap(({ probe }) =>
     probe?.state === 'serving' && probe.role !== 'read-only' ? probe : [],

@@ -4,14 +4,14 @@ import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import { listRisks, type OpenRisk } from '@quorate/server/monitoring/open-risks'
-import { historyReportOf } from '@quorate/server/monitoring/two-histories'
+import { ledgerReportOf } from '@quorate/server/monitoring/two-ledgers'
 import type { UndoReach } from '@quorate/server/monitoring/undo-reach'
 import { formatAge } from '@quorate/protocol/platform/message-parts'
 import type { AssessedMember, Assessment } from './assessment.ts'
 import { autopilotLines } from './autopilot-lines.ts'
 import { backupLines, backupNotes, backupsOf } from './backup-lines.ts'
 import { alignedLines, type Cell } from './columns.ts'
-import { conflictsOf } from './history-notes.ts'
+import { conflictsOf } from './ledger-notes.ts'
 
 const headings = ['ID', 'ADDRESS', 'ROLE', 'ENGINE', 'VERSION', 'ZXID', 'LAG', 'HEALTH']
 
@@ -35,8 +35,8 @@ export function statusJson({
     notes: [...notes, ...backupNotes(backupsOf(members))],
     historyConflicts: conflictsOf(members).map(({ group, own, other }) => ({
       group,
-      own: historyReportOf(own),
-      other: historyReportOf(other),
+      own: ledgerReportOf(own),
+      other: ledgerReportOf(other),
     })),
     autopilot: autopilot ?? null,
     backups: backupsOf(members) ?? null,

@@ -24,7 +24,7 @@ import { checkPartitioning } from '@quorate/server/storage/partition-check'
 import { Tree } from '@quorate/tree/tree'
 import { MovingUnit, unit } from '../../../partition/test/rules/moving-unit.ts'
 import { run as convert } from '../../src/convert/convert-command.ts'
-import { surveyHistory } from '../../../data-tools/src/history/history-survey.ts'
+import { surveyLedger } from '../../../data-tools/src/history/ledger-survey.ts'
 import { run } from '../../src/recover/recover-command.ts'
 import { DiskEnsemble, participants } from '../disk-ensemble.ts'
 import { scratchFolder } from '../scratch-folder.ts'
@@ -44,7 +44,7 @@ world.move(2)
 world.groups[2].create(`${unit}/new`)
 
 /** Writes a snapshot after `snapshotCount` transactions, and a log of the others. */
-function writeHistory(dataDir: string, log: readonly Uint8Array[], snapshotCount = 0): void {
+function writeLedger(dataDir: string, log: readonly Uint8Array[], snapshotCount = 0): void {
   const directory = versionDirectory(dataDir)
   rmSync(directory, { recursive: true, force: true })
   mkdirSync(directory, { recursive: true })
@@ -58,7 +58,7 @@ function writeHistory(dataDir: string, log: readonly Uint8Array[], snapshotCount
   writeSnapshot(new SnapshotWriter(toolDisk, directory, tree.openImage()), rethrow)
 }
 
-/** Three servers with every group's whole history. */
+/** Three servers with every group's whole ledger. */
 async function stoppedEnsemble() {
   const root = join(scratch, `ensemble${++ensembleCount}`)
   const ensemble = await DiskEnsemble.create(root, participants(3), 'quorate.partitions=/t/*')
@@ -66,7 +66,7 @@ async function stoppedEnsemble() {
     join(ensemble.dataDirectory(id), group === 0 ? '' : `groups/${group}`)
   const store = (id: number, group: number, length?: number, snapshotCount?: number): void => {
     const dataDir = directory(id, group)
-    writeHistory(dataDir, world.groups[group].log.slice(0, length), snapshotCount)
+    writeLedger(dataDir, world.groups[group].log.slice(0, length), snapshotCount)
     const marker = { patterns: ['/t/*'], serverId: id }
     const lines = ensemble.ids.map((each) => `server.${each}=${groupServerLine(each, 'voter')}\n`)
     if (group === 0)
@@ -84,7 +84,7 @@ async function stoppedEnsemble() {
     recover: (flags: string, ids = ensemble.ids) =>
       runTool(run, [...flags.split(' '), ...configs(ids)]),
     lastZxid: (id: number, group: number) =>
-      surveyHistory({ dataDir: directory(id, group), dataLogDir: directory(id, group) }).lastZxid,
+      surveyLedger({ dataDir: directory(id, group), dataLogDir: directory(id, group) }).lastZxid,
     checkStart: (id: number) =>
       checkPartitioning(toolDisk, resolveConfig({ file: readConfigFile(configs([id])[0]) }).config),
   }
@@ -148,7 +148,7 @@ describe('quorate recover on partitioned data', () => {
 
   it("keeps the data groups of servers that have lost only the root group's files", async () => {
     const { recover, directory, checkStart } = await stoppedEnsemble()
-    for (const id of [1, 2]) writeHistory(directory(id, 0), [])
+    for (const id of [1, 2]) writeLedger(directory(id, 0), [])
     const { groups } = JSON.parse((await recover('--commit --yes --json')).output)
     assert.deepEqual([groups.length, groups[0].group, groups[0].newMembership.voters], [1, 0, [3]])
     checkStart(1)

@@ -59,12 +59,12 @@ export interface EngineOptions {
   /** Zab only: whether this server advertises all of its addresses to peers, or only the first (`multiAddress.enabled`). */
   readonly saysAllAddresses: boolean
   /**
-   * Zab only: whether an observer of the initial membership waits for a leader's history before it votes, even if a peer's newer
+   * Zab only: whether an observer of the initial membership waits for a leader's ledger before it votes, even if a peer's newer
    * membership makes it a voter. Raft and Paxos always wait. Default: false, as in ZooKeeper.
    */
   readonly syncsBeforeVoting?: boolean
   /**
-   * An operator has discarded this server's history, so it has promised nothing in the other one. With an empty disk, it then votes
+   * An operator has discarded this server's ledger, so it has promised nothing in the other one. With an empty disk, it then votes
    * without being admitted or synchronised first. Default: false.
    */
   readonly isNewServer?: boolean

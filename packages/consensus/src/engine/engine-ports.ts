@@ -40,8 +40,8 @@ export interface StateReceiver {
   readonly queuedBytes: number
   onDrained: (() => void) | undefined
   /**
-   * Makes the received state durable, replaces all earlier history with it and loads it; then calls `done`.
-   * @param done receives an error if the state has turned out to be unusable. The history is then unchanged.
+   * Makes the received state durable, replaces all earlier ledger with it and loads it; then calls `done`.
+   * @param done receives an error if the state has turned out to be unusable. The ledger is then unchanged.
    * @param progressed called whenever a long load has advanced
    */
   install(done: (refusal?: Error) => void, progressed?: () => void): void
@@ -73,9 +73,9 @@ export interface LogStore {
   readonly membershipText: string | undefined
   /** Set while this server may lack something that it acknowledged. It has no vote, and a leader must send it a snapshot. */
   readonly needsSnapshot: boolean
-  /** What is known about this history, also while it is damaged. If it is undefined, the server takes the history of any leader. */
+  /** What is known about this ledger, also while it is damaged. If it is undefined, the server takes the ledger of any leader. */
   readonly lineage: Lineage | undefined
-  /** The log is a prefix of the history that this lineage describes. */
+  /** The log is a prefix of the ledger that this lineage describes. */
   learnLineage(lineage: Lineage): void
   /** Takes a copy of the transaction. */
   append(proposal: Proposal): void

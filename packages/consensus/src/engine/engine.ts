@@ -36,8 +36,8 @@ export interface LearnerStatus extends LearnerView {
   readonly isReconfigurable?: boolean
 }
 
-/** One side of a {@link HistoryConflict}. */
-export interface HistorySummary {
+/** One side of a {@link LedgerConflict}. */
+export interface LedgerSummary {
   readonly serverIds: readonly number[]
   /** As it was last heard. Undefined if an Apache ZooKeeper server has not shown it. */
   readonly lastZxid: Zxid | undefined
@@ -45,10 +45,10 @@ export interface HistorySummary {
   readonly sinceMs: number | undefined
 }
 
-/** This server has committed transactions that the history of other members lacks, so it keeps its files and does not serve. */
-export interface HistoryConflict {
-  readonly own: HistorySummary
-  readonly other: HistorySummary
+/** This server has committed transactions that the ledger of other members lacks, so it keeps its files and does not serve. */
+export interface LedgerConflict {
+  readonly own: LedgerSummary
+  readonly other: LedgerSummary
 }
 
 export interface EngineStatus {
@@ -68,7 +68,7 @@ export interface EngineStatus {
   readonly pendingSyncCount: number
   /** The server that this observer is connected to; undefined unless it observes. */
   readonly observerMasterId: number | undefined
-  readonly conflict?: HistoryConflict | undefined
+  readonly conflict?: LedgerConflict | undefined
   /** Whether this server's own log has stopped completing writes. The replica adds it. */
   readonly isLogStalled?: boolean
 }

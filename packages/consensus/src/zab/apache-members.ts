@@ -3,7 +3,7 @@ import type { ApachePresence } from '../engine/engine.ts'
 import { isMember } from '../parts/peers/peer-limits.ts'
 import type { ZabPorts } from './zab-ports.ts'
 
-type Ports = Pick<ZabPorts, 'history' | 'memberships'>
+type Ports = Pick<ZabPorts, 'ledger' | 'memberships'>
 
 export class ApacheMembers {
   readonly #ownId: number
@@ -17,13 +17,13 @@ export class ApacheMembers {
   }
 
   get presence(): ApachePresence {
-    const { memberships, history } = this.#ports
+    const { memberships, ledger } = this.#ports
     for (const [id, isApache] of this.#isApacheById)
       if (isApache && isMember(memberships, id)) return 'some'
     const { memberById, quorums } = memberships.committed
     for (const id of memberById.keys()) {
       // Only a Quorate server announces that it has data.
-      const isKnown = this.#isApacheById.has(id) || history.peersWithData?.includes(id) === true
+      const isKnown = this.#isApacheById.has(id) || ledger.peersWithData?.includes(id) === true
       if (!isKnown && id !== this.#ownId && quorums.isVoter(id)) return 'unknown'
     }
     return 'none'

@@ -13,20 +13,20 @@ import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { isMember } from '../parts/peers/peer-limits.ts'
 import type { ZabPorts, ZabReport } from './zab-ports.ts'
 
-type Ports = Pick<ZabPorts, 'history' | 'memberships'>
+type Ports = Pick<ZabPorts, 'ledger' | 'memberships'>
 
 /** What this server's notifications say about its data. */
-export function dataCapability({ history }: Ports): number {
-  if (history.needsSnapshot) return PeerCapability.needsRepair
-  const hasData = history.peersWithData !== undefined && history.currentEpoch > 0
+export function dataCapability({ ledger }: Ports): number {
+  if (ledger.needsSnapshot) return PeerCapability.needsRepair
+  const hasData = ledger.peersWithData !== undefined && ledger.currentEpoch > 0
   return hasData ? PeerCapability.hasData : 0
 }
 
 /** Remembers that these peers have had data. */
-export function rememberPeers({ history, memberships }: Ports, serverIds: readonly number[]): void {
-  const known = history.peersWithData ?? []
+export function rememberPeers({ ledger, memberships }: Ports, serverIds: readonly number[]): void {
+  const known = ledger.peersWithData ?? []
   const added = serverIds.filter((id) => !known.includes(id) && isMember(memberships, id))
-  if (added.length > 0) history.setPeersWithData([...new Set([...known, ...added])])
+  if (added.length > 0) ledger.setPeersWithData([...new Set([...known, ...added])])
 }
 
 /**
@@ -34,11 +34,11 @@ export function rememberPeers({ history, memberships }: Ports, serverIds: readon
  * ranks below the sender.
  */
 export function epochBelow(
-  { history, memberships }: Ports,
+  { ledger, memberships }: Ports,
   senderId: number,
   { state, lineage, capabilities = 0 }: Notification,
 ): number | undefined {
-  if (history.lastZxid !== 0 || history.needsSnapshot) return undefined
+  if (ledger.lastZxid !== 0 || ledger.needsSnapshot) return undefined
   const { quorums } = memberships.committed
   const mayLead =
     quorums.isVoter(senderId) &&
@@ -49,12 +49,12 @@ export function epochBelow(
 }
 
 /** The ID of a removed server may be given to a new one. */
-export function forgetRemovedPeers({ history, memberships }: Ports): void {
-  history.setPeersWithData(history.peersWithData?.filter((id) => isMember(memberships, id)) ?? [])
+export function forgetRemovedPeers({ ledger, memberships }: Ports): void {
+  ledger.setPeersWithData(ledger.peersWithData?.filter((id) => isMember(memberships, id)) ?? [])
 }
 
-export function isEmptied({ history }: Ports, serverId: number, currentEpoch: number): boolean {
-  return currentEpoch === 0 && history.peersWithData?.includes(serverId) === true
+export function isEmptied({ ledger }: Ports, serverId: number, currentEpoch: number): boolean {
+  return currentEpoch === 0 && ledger.peersWithData?.includes(serverId) === true
 }
 
 /** Keeps empty servers from founding a new ensemble beside a damaged one, which they would then "repair" with an empty tree. */
@@ -68,7 +68,7 @@ export class DamagedPeers {
 
   /** Whether this server is empty, and must vote only for a server with data. */
   get forbidFounding(): boolean {
-    const { currentEpoch, lastZxid } = this.#ports.history
+    const { currentEpoch, lastZxid } = this.#ports.ledger
     return this.#ids.size > 0 && currentEpoch === 0 && lastZxid === 0
   }
 

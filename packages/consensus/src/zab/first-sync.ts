@@ -4,7 +4,7 @@
  *
  * 1. It keeps a membership of version 0 in which it observes. That membership is stored, so a restart does not end the wait.
  * 2. It is a bystander in elections, because its peers would count its votes.
- * 3. It asks for a snapshot. So it does not count towards a leader's epoch, and does not activate a membership with part of a history.
+ * 3. It asks for a snapshot. So it does not count towards a leader's epoch, and does not activate a membership with part of a ledger.
  */
 import { type Membership, membershipOf } from '../quorum/membership.ts'
 import type { ZabOptions, ZabPorts } from './zab-ports.ts'

@@ -10,7 +10,7 @@
  */
 import type { ZabOptions } from './zab-ports.ts'
 
-/** How far a role that never served got: no epoch, an epoch, or a history transfer that prepares the next attempt. */
+/** How far a role that never served got: no epoch, an epoch, or a ledger transfer that prepares the next attempt. */
 export type RoleProgress = 'no-epoch' | 'epoch' | 'transfer'
 
 /** An attempt that fails sooner is blamed on election timing, not on the leader. Learners retry a refused connection twice as long. */
@@ -90,7 +90,7 @@ export class LeaderAvoidance {
   }
 
   #isLeaderAtFault(attempt: Attempt, progress: RoleProgress, nowMs: number): boolean {
-    // The leader has rejected this server for being ahead, and could not fetch its history. Electing it again would only waste epochs.
+    // The leader has rejected this server for being ahead, and could not fetch its ledger. Electing it again would only waste epochs.
     if (progress === 'epoch') return this.#avoided.has(this.#serverId)
     if (nowMs - attempt.sinceMs < this.#attemptMsMin) return false
     if (attempt.lostIds.size === 0 || this.#hasAssumedCrash) return true

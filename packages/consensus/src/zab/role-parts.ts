@@ -22,7 +22,7 @@ export interface RoleParts {
   readonly epochHeard: number
   /** Absent in a shadow, which takes no part in elections. */
   readonly winner?: {
-    /** The last zxid of the history that a server last voted for. */
+    /** The last zxid of the ledger that a server last voted for. */
     readonly votedZxidOf: (serverId: number) => Zxid | undefined
     readonly standing: () => WinnerStanding
     readonly limit: ReachLimit

@@ -3,7 +3,7 @@
  *
  * 1. Between two roles the log is flushed, so that this server votes with what it has on disk (ZOOKEEPER-2845, 4541,
  *    4712). No role begins while an operation of the previous one is in flight.
- * 2. A proposed membership is ignored if its transaction is not in this server's history.
+ * 2. A proposed membership is ignored if its transaction is not in this server's ledger.
  */
 import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
@@ -27,7 +27,7 @@ import {
 import { awaitsFirstSync } from './first-sync.ts'
 import { GrantExclusions } from './grant-exclusions.ts'
 import { HeardMemberships } from './heard-memberships.ts'
-import { alignMembershipWithHistory } from './history-membership.ts'
+import { alignMembershipWithLedger } from './ledger-membership.ts'
 import { Leader } from './leader/leader.ts'
 import { statusesOf } from './leader/learner-statuses.ts'
 import { ApacheMembers } from './apache-members.ts'
@@ -47,7 +47,7 @@ import type { RoleEnd } from '../parts/role-life.ts'
 import { waitingToJoin } from '../parts/catch-up/waiting-to-join.ts'
 import type { RoleParts } from './role-parts.ts'
 import { TransferWatch } from './transfer-watch.ts'
-import type { HistoryConflict, LearnerStatus, LearnerView } from '../engine/engine.ts'
+import type { LedgerConflict, LearnerStatus, LearnerView } from '../engine/engine.ts'
 import type { ZabOptions, ZabPorts, ZabReport } from './zab-ports.ts'
 import { electionRestarted, leaderAvoided } from './zab-reports.ts'
 
@@ -94,7 +94,7 @@ export class ZabEngine {
   /** The last epoch in which this server was a learner, and the servers that served it. */
   #served = { epoch: 0, peerIds: new Set<number>() }
 
-  /** @param ports their history must already be loaded */
+  /** @param ports their ledger must already be loaded */
   constructor(
     options: ZabOptions,
     ports: ZabPorts,
@@ -102,20 +102,20 @@ export class ZabEngine {
   ) {
     this.#options = options
     this.#ports = ports
-    const { history, memberships, clock, election: transport } = ports
-    this.#logSync = new LogSync(history, clock, () => this.#window.lastDelivered)
+    const { ledger, memberships, clock, election: transport } = ports
+    this.#logSync = new LogSync(ledger, clock, () => this.#window.lastDelivered)
     this.#window = new ProposalWindow(
       options.commitLogCount,
       this.#logSync,
       options.commitLogBytesMax,
     )
-    this.#window.reset(history.recent, history.lastZxid)
+    this.#window.reset(ledger.recent, ledger.lastZxid)
     this.#newerLeader = new NewerLeader(options, ports, () => this.#hasEpoch)
     this.#reports = new ReportLimiter(ports)
     this.#heardMemberships = new HeardMemberships(options, ports, this.#reports)
     this.#grants = new GrantGate(ports, this.#window)
     this.#exclusions = new GrantExclusions(this.#grants)
-    this.#rivals = new RivalGate(options, ports, history)
+    this.#rivals = new RivalGate(options, ports, ledger)
     this.#damagedPeers = new DamagedPeers(ports)
     this.#avoidance = new LeaderAvoidance(options)
     this.#apacheMembers = new ApacheMembers(options.serverId, ports)
@@ -146,7 +146,7 @@ export class ZabEngine {
           !(this.#damagedPeers.forbidFounding && peerEpoch === 0 && zxid === 0),
         roundTripMs: () => reachLimit.longestSetupMs,
         capabilities: () => this.#exclusions.capabilities | dataCapability(ports),
-        lineage: () => history.lineage,
+        lineage: () => ledger.lineage,
       },
     })
   }
@@ -164,7 +164,7 @@ export class ZabEngine {
     return this.#isSettling
   }
 
-  get conflict(): HistoryConflict | undefined {
+  get conflict(): LedgerConflict | undefined {
     return this.#rivals.conflict
   }
 
@@ -197,7 +197,7 @@ export class ZabEngine {
 
   /** See `Engine.applyLog`. */
   applyLog(): void {
-    if (this.#role === undefined && !this.#isSettling) applyTail(this.#window, this.#ports.history)
+    if (this.#role === undefined && !this.#isSettling) applyTail(this.#window, this.#ports.ledger)
   }
 
   /** See `Engine.offerMembership`. */
@@ -299,7 +299,7 @@ export class ZabEngine {
   /** Servers that enforce grants never join a vote for one that cannot. Within a round, votes only improve, so this takes a new one. */
   #withdrawRefusedVote({ capabilities = 0, zxid }: Notification): void {
     if (!this.#election.isLooking || (capabilities & PeerCapability.needsGrants) === 0) return
-    this.#exclusions.hasHeardOfGrants ||= zxid > this.#ports.history.lastZxid
+    this.#exclusions.hasHeardOfGrants ||= zxid > this.#ports.ledger.lastZxid
     if (!this.#exclusions.mayLead(this.#election.vote.leader)) this.#look()
   }
 
@@ -310,8 +310,8 @@ export class ZabEngine {
   #yieldIfEmpty(from: number, notification: Notification): void {
     const epoch = epochBelow(this.#ports, from, notification)
     if (epoch === undefined || this.#isSettling || this.#options.isDiskless) return
-    const { history } = this.#ports
-    const outranks = history.currentEpoch > epoch
+    const { ledger } = this.#ports
+    const outranks = ledger.currentEpoch > epoch
     if (!(this.#role instanceof Leader ? this.#isServing : this.#election.isLooking && outranks))
       return
     codeProbe('zab.empty-server-yields')
@@ -321,7 +321,7 @@ export class ZabEngine {
     this.#leave(reason, () => {
       if (!outranks || this.#isStopped) return this.#look()
       this.#isSettling = true
-      history.writeEpoch('currentEpoch', epoch, () => {
+      ledger.writeEpoch('currentEpoch', epoch, () => {
         this.#isSettling = false
         this.#look()
       })
@@ -332,8 +332,8 @@ export class ZabEngine {
     if (this.#isStopped) return
     if (isSimulated()) this.#assertBetweenRoles()
     this.#state = 'looking'
-    const { lastZxid, currentEpoch, needsSnapshot } = this.#ports.history
-    if (this.#options.reconfigEnabled && !needsSnapshot) alignMembershipWithHistory(this.#ports)
+    const { lastZxid, currentEpoch, needsSnapshot } = this.#ports.ledger
+    if (this.#options.reconfigEnabled && !needsSnapshot) alignMembershipWithLedger(this.#ports)
     assertInvariant(
       this.#logSync.durable >= lastZxid,
       'a server votes with a log that is durable',
@@ -362,7 +362,7 @@ export class ZabEngine {
   }
 
   #assertBetweenRoles(): void {
-    const { lastZxid } = this.#ports.history
+    const { lastZxid } = this.#ports.ledger
     assertInvariant(this.#role === undefined && !this.#isSettling, 'the last role has settled')
     assertInvariant(!this.#isServing && this.#transfer === undefined, 'the last term has ended')
     assertInvariant(this.#logSync.onDurable === undefined, 'no old role waits for the log')
@@ -396,7 +396,7 @@ export class ZabEngine {
     )
     if (isSimulated()) {
       this.#assertBetweenRoles()
-      const isIntact = !this.#options.isDiskless && !this.#ports.history.needsSnapshot
+      const isIntact = !this.#options.isDiskless && !this.#ports.ledger.needsSnapshot
       assertInvariant(state !== 'leading' || isIntact, 'a leader has an intact disk')
       assertInvariant(!this.#isStopped, 'a stopped engine begins no role')
     }
@@ -430,7 +430,7 @@ export class ZabEngine {
         this.#newerLeader.termStarted(epoch)
         this.#election.setPeerEpoch(epoch)
         if (this.#role instanceof Leader) this.#announceLater(this.#role)
-        if (this.#ports.history.peersWithData !== undefined && !hadData) this.#announceDataLater()
+        if (this.#ports.ledger.peersWithData !== undefined && !hadData) this.#announceDataLater()
         forgetRemovedPeers(this.#ports)
       },
       servedBy: (epoch, peerId) => {
@@ -476,7 +476,7 @@ export class ZabEngine {
   #leaderHeard(serverId: number, epoch: number): void {
     this.#transfer?.announced(serverId)
     const isWaiting = this.#role instanceof Leader && !this.#hasEpoch
-    if (isWaiting && epoch > this.#ports.history.currentEpoch)
+    if (isWaiting && epoch > this.#ports.ledger.currentEpoch)
       this.#ended({
         code: 'EPOCH_BEHIND',
         reason: `server ${serverId} already leads epoch ${epoch}`,
@@ -503,7 +503,7 @@ export class ZabEngine {
       else if (end.givesWayMs !== undefined)
         this.#givesWayUntilMs = this.#ports.clock.nowMs + end.givesWayMs
       const mayNotLead =
-        (isDiskless || this.#ports.history.needsSnapshot) && end.designatedLeader === serverId
+        (isDiskless || this.#ports.ledger.needsSnapshot) && end.designatedLeader === serverId
       if (end.designatedLeader === undefined || mayNotLead) return this.#lookAfter(lookDelayMs)
       this.#followDesignated(end.designatedLeader)
       if (end.isTransfer === true) this.#limitTransfer()
@@ -559,13 +559,13 @@ export class ZabEngine {
 
   /** A reconfiguration or a transfer has named the next leader: no election is needed. */
   #followDesignated(leader: number): void {
-    const { history, memberships } = this.#ports
+    const { ledger, memberships } = this.#ports
     const { serverId } = this.#options
     const vote = {
       leader,
-      zxid: history.lastZxid,
+      zxid: ledger.lastZxid,
       round: this.#election.round,
-      peerEpoch: history.currentEpoch,
+      peerEpoch: ledger.currentEpoch,
     }
     const isFollowing = !this.#options.isDiskless && isFollower(memberships.committed, serverId)
     const role = isFollowing ? 'following' : 'observing'

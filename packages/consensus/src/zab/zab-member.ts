@@ -18,7 +18,7 @@ import { ReportLimiter } from '../parts/report-limiter.ts'
 import { ElectionConnections } from './election/election-connections.ts'
 import { surveyLog } from '../parts/catch-up/log-or-snapshot.ts'
 import { ZabEngine } from './zab-engine.ts'
-import type { ZabHistory, ZabPorts } from './zab-ports.ts'
+import type { ZabLedger, ZabPorts } from './zab-ports.ts'
 
 /** The address that a server outside the membership advertises. No peer connects back to it. */
 const unknownAddress = { host: '0.0.0.0', port: 0 }
@@ -40,7 +40,7 @@ export class ZabMember implements Engine {
     this.#elections = this.#electionConnections(options, dial)
     const zabPorts: ZabPorts = {
       clock: ports.clock,
-      history: historyOf(ports),
+      ledger: ledgerOf(ports),
       memberships: ports.memberships,
       election: this.#elections,
       host: ports.host,
@@ -153,8 +153,8 @@ export class ZabMember implements Engine {
   }
 }
 
-export function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
-  const history: ZabHistory = {
+export function ledgerOf({ log, snapshots, hardState }: EnginePorts): ZabLedger {
+  const ledger: ZabLedger = {
     get lastZxid() {
       return log.lastZxid
     },
@@ -197,5 +197,5 @@ export function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistor
     writeEpoch: (name, epoch, done) => hardState.writeEpoch(name, epoch, done),
   }
   // V8 keeps a literal with getters in a slow hash table, unless it is a prototype.
-  return Object.create(history) as ZabHistory
+  return Object.create(ledger) as ZabLedger
 }

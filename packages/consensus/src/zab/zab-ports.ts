@@ -13,7 +13,7 @@ import type { Clock, DialListener, Dialling } from '../engine/peer-link.ts'
 import type { ConsensusHost } from '../engine/terms.ts'
 
 /** The log, the epochs and the state. */
-export interface ZabHistory extends LogStore, SnapshotStore, EpochStore {}
+export interface ZabLedger extends LogStore, SnapshotStore, EpochStore {}
 
 /** The election's connections: one-slot queues to every peer. */
 export interface ElectionTransport {
@@ -31,7 +31,7 @@ export type ZabReport<Code extends string = string> = EngineReport<Code>
 
 export interface ZabPorts<Code extends string = string> {
   readonly clock: Clock
-  readonly history: ZabHistory
+  readonly ledger: ZabLedger
   readonly memberships: MembershipStore
   readonly election: ElectionTransport
   readonly host: ConsensusHost

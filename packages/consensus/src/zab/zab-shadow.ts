@@ -15,8 +15,8 @@ import { ProposalWindow } from '../parts/log/proposal-window.ts'
 import type { RoleEnd } from '../parts/role-life.ts'
 import { Learner } from './learner/learner.ts'
 import type { RoleParts } from './role-parts.ts'
-import { historyOf } from './zab-member.ts'
-import type { ZabHistory, ZabPorts } from './zab-ports.ts'
+import { ledgerOf } from './zab-member.ts'
+import type { ZabLedger, ZabPorts } from './zab-ports.ts'
 import { VotelessEngine } from '../parts/voteless-engine.ts'
 
 export class ZabShadow extends VotelessEngine implements Engine {
@@ -31,16 +31,16 @@ export class ZabShadow extends VotelessEngine implements Engine {
   constructor(options: EngineOptions, enginePorts: EnginePorts) {
     super()
     const ports = portsOf(enginePorts)
-    const logSync: LogSync = new LogSync(ports.history, ports.clock, () => window.lastDelivered)
+    const logSync: LogSync = new LogSync(ports.ledger, ports.clock, () => window.lastDelivered)
     const window = new ProposalWindow(options.commitLogCount, logSync, options.commitLogBytesMax)
-    window.reset(ports.history.recent, ports.history.lastZxid)
+    window.reset(ports.ledger.recent, ports.ledger.lastZxid)
     this.#parts = {
       options: { ...options, reconfigEnabled: false, observerReconnectDelayMs: 0 },
       ports,
       window,
       logSync,
       grants: new GrantGate(ports, window),
-      rivals: new RivalGate(options, ports, ports.history),
+      rivals: new RivalGate(options, ports, ports.ledger),
       epochHeard: 0,
       ended: (end) => {
         this.lastEnd = end
@@ -93,7 +93,7 @@ export class ZabShadow extends VotelessEngine implements Engine {
     return {
       name: this.name,
       state: this.state,
-      epoch: this.#parts.ports.history.currentEpoch,
+      epoch: this.#parts.ports.ledger.currentEpoch,
       leaderId: this.#learner?.peerId,
       clusterId: undefined,
       learners: [],
@@ -106,7 +106,7 @@ export class ZabShadow extends VotelessEngine implements Engine {
 
 function portsOf(ports: EnginePorts): ZabPorts {
   let acceptedEpoch = 0
-  const writeEpoch: ZabHistory['writeEpoch'] = (name, epoch, done) => {
+  const writeEpoch: ZabLedger['writeEpoch'] = (name, epoch, done) => {
     acceptedEpoch = epoch
     ports.hardState.writeEpoch(name, epoch, done)
   }
@@ -116,7 +116,7 @@ function portsOf(ports: EnginePorts): ZabPorts {
   }
   return {
     ...ports,
-    history: Object.defineProperties(historyOf(ports), {
+    ledger: Object.defineProperties(ledgerOf(ports), {
       acceptedEpoch: { get: () => acceptedEpoch },
       writeEpoch: { value: writeEpoch },
       // A shadow's data is only a copy, so any leader may replace it.

@@ -1,4 +1,4 @@
-/** A leader does not rely on a follower whose missing history is still in flight. */
+/** A leader does not rely on a follower whose missing ledger is still in flight. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ConsensusName, consensusNames } from '../../src/engine/engine.ts'
@@ -19,7 +19,7 @@ function catchingUp(engine: ConsensusName) {
   world.runUntil(() => world.reports.slice(length).some(({ code }) => code === 'LEARNER_SYNC'))
   world.hold(leader.id, late.id)
   world.run(20)
-  assert.ok(late.history.lastZxid < zxid)
+  assert.ok(late.ledger.lastZxid < zxid)
   const catchUp = (): void => {
     world.release(leader.id, late.id)
     ensemble.serve().write()

@@ -149,6 +149,6 @@ export function outageMsOf(
   const isLate = engine === 'zab' && placement.failure === 'hangs' && placement.sites.includes('o')
   world.serve(servers, isLate ? 21_000 : 10_000)
   ensemble.serve().write()
-  for (const { history } of servers) assert.ok(history.applied.some((it) => it.zxid === committed))
+  for (const { ledger } of servers) assert.ok(ledger.applied.some((it) => it.zxid === committed))
   return outageMs
 }

@@ -177,7 +177,7 @@ for (const engine of consensusNames) {
     world.runUntil(() => follower.delivered.length === 1, 50)
     world.disconnect(follower.id, leader.id)
     world.release(follower.id, leader.id)
-    const receiveState = t.mock.method(follower.history, 'receiveState')
+    const receiveState = t.mock.method(follower.ledger, 'receiveState')
     world.run(3_000)
     assert.equal(receiveState.mock.callCount(), 0)
     other.releaseDisk()

@@ -32,7 +32,7 @@ for (const engine of consensusNames) {
       const zxid = ensemble.write(able)
       world.run(3_000)
       assert.equal(old.term, undefined)
-      assert.ok(old.history.lastZxid < zxid)
+      assert.ok(old.ledger.lastZxid < zxid)
       assert.equal(ensemble.leader.term, term)
       const { length } = world.reports.filter(({ code }) => code === 'PEER_CANNOT_ENFORCE')
       assert.ok(length >= 1 && length <= able.length)
@@ -79,7 +79,7 @@ for (const engine of consensusNames) {
     old.start()
     world.serve([current])
     world.run(1_000)
-    assert.deepEqual([old.term, old.history.applied], [undefined, []])
+    assert.deepEqual([old.term, old.ledger.applied], [undefined, []])
     const add = (id: number) =>
       ensemble.leader.reconfigure({ joining: `server.${id}=new${id}:1:2:observer;3` })
     assert.equal(add(8), ErrorCode.NewConfigNoQuorum)

@@ -21,7 +21,7 @@ for (const engine of consensusNames)
       const zxid = leader.submit('write')
       world.runUntil(() => leader.term === undefined)
       world.healAll()
-      assert.ok(ensemble.serve().leader.history.applied.every((it) => it.zxid !== zxid))
+      assert.ok(ensemble.serve().leader.ledger.applied.every((it) => it.zxid !== zxid))
     }
   })
 

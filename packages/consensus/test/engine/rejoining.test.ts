@@ -26,7 +26,7 @@ for (const engine of consensusNames) {
       for (let at = 1; at < count; at++) ensemble.leader.submit('write')
       ensemble.write([leader, next])
     }
-    for (const { history } of servers) history.sizes = { snapshotBytes: 500, logBytes: 2 ** 26 }
+    for (const { ledger } of servers) ledger.sizes = { snapshotBytes: 500, logBytes: 2 ** 26 }
     ensemble.write()
     for (const { id } of [leader, next]) world.cut(late.id, id)
     writeMany()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid as z } from '@quorate/protocol/txn/zxid'
-import { type HistoryRun, type Lineage, runCountMax } from '@quorate/protocol/peer/lineage'
+import { type LedgerRun, type Lineage, runCountMax } from '@quorate/protocol/peer/lineage'
 import * as fc from 'fast-check'
 import {
   haveForked,
@@ -12,11 +12,11 @@ import {
 
 const hourMs = 3_600_000
 
-function run(firstZxid: number, previousZxid: number, timeMs: number): HistoryRun {
+function run(firstZxid: number, previousZxid: number, timeMs: number): LedgerRun {
   return { firstZxid, previousZxid, timeMs }
 }
 
-function history(lastZxid: number, runs: HistoryRun[], more: Partial<Lineage> = {}): Lineage {
+function ledger(lastZxid: number, runs: LedgerRun[], more: Partial<Lineage> = {}): Lineage {
   return {
     lastZxid,
     committedZxid: lastZxid,
@@ -28,86 +28,86 @@ function history(lastZxid: number, runs: HistoryRun[], more: Partial<Lineage> = 
 }
 
 const origin = run(z(1, 1), 0, 5 * hourMs)
-const own = history(z(2, 5), [origin, run(z(2, 1), z(1, 100), 6 * hourMs)])
+const own = ledger(z(2, 5), [origin, run(z(2, 1), z(1, 100), 6 * hourMs)])
 const rolledBack = [origin, run(z(3, 1), z(1, 50), 7 * hourMs)]
-const unmarked = history(z(7, 9), [], { committedZxid: 0 })
-const alone = history(z(1, 150), [origin, run(z(1, 101), z(1, 100), 6 * hourMs)])
+const unmarked = ledger(z(7, 9), [], { committedZxid: 0 })
+const alone = ledger(z(1, 150), [origin, run(z(1, 101), z(1, 100), 6 * hourMs)])
 
 const pairs: [string, Lineage, Lineage, boolean][] = [
-  ['another first epoch', own, history(z(1, 20), [run(z(1, 1), 0, 9 * hourMs)]), true],
-  ['a lagging server', own, history(z(1, 20), [origin]), false],
-  ['an empty server', own, history(0, []), false],
-  ['a server that knows no run', own, history(z(9, 9), []), false],
-  ['a history that began in a later epoch', own, history(z(3, 1), [run(z(3, 1), 0, 1)]), true],
-  ['a rollback that has committed', own, history(z(3, 1), rolledBack), true],
-  ['an abandoned term', own, history(z(3, 1), rolledBack, { committedZxid: z(1, 50) }), false],
-  ['a rollback that was chosen', own, history(z(3, 1), rolledBack, { chosenEpoch: 3 }), false],
-  ['a choice from before its commits', own, history(z(3, 1), rolledBack, { chosenEpoch: 2 }), true],
+  ['another first epoch', own, ledger(z(1, 20), [run(z(1, 1), 0, 9 * hourMs)]), true],
+  ['a lagging server', own, ledger(z(1, 20), [origin]), false],
+  ['an empty server', own, ledger(0, []), false],
+  ['a server that knows no run', own, ledger(z(9, 9), []), false],
+  ['a history that began in a later epoch', own, ledger(z(3, 1), [run(z(3, 1), 0, 1)]), true],
+  ['a rollback that has committed', own, ledger(z(3, 1), rolledBack), true],
+  ['an abandoned term', own, ledger(z(3, 1), rolledBack, { committedZxid: z(1, 50) }), false],
+  ['a rollback that was chosen', own, ledger(z(3, 1), rolledBack, { chosenEpoch: 3 }), false],
+  ['a choice from before its commits', own, ledger(z(3, 1), rolledBack, { chosenEpoch: 2 }), true],
   [
     'a chosen history with the same zxids',
     own,
-    history(z(1, 9), [run(z(1, 1), 0, 1)], { chosenEpoch: 9 }),
+    ledger(z(1, 9), [run(z(1, 1), 0, 1)], { chosenEpoch: 9 }),
     true,
   ],
   [
     'a restored server',
     own,
-    history(z(1_002, 1), [run(z(1_002, 1), z(1_002, 0), 9 * hourMs)]),
+    ledger(z(1_002, 1), [run(z(1_002, 1), z(1_002, 0), 9 * hourMs)]),
     false,
   ],
-  ['a gap before a shared run', own, history(z(2, 5), [run(z(2, 1), z(1, 90), 6 * hourMs)]), false],
+  ['a gap before a shared run', own, ledger(z(2, 5), [run(z(2, 1), z(1, 90), 6 * hourMs)]), false],
   [
     'a first epoch from long after its own',
-    history(z(50, 1), [run(z(50, 1), z(49, 1), hourMs)]),
-    history(z(1, 1), [origin]),
+    ledger(z(50, 1), [run(z(50, 1), z(49, 1), hourMs)]),
+    ledger(z(1, 1), [origin]),
     true,
   ],
   [
     'a first epoch from a slightly fast clock',
-    history(z(50, 1), [run(z(50, 1), z(49, 1), 5 * hourMs - 60_000)]),
-    history(z(1, 1), [origin]),
+    ledger(z(50, 1), [run(z(50, 1), z(49, 1), 5 * hourMs - 60_000)]),
+    ledger(z(1, 1), [origin]),
     false,
   ],
-  ['a later origin than its unmarked data', unmarked, history(z(8, 1), [run(z(8, 1), 0, 1)]), true],
+  ['a later origin than its unmarked data', unmarked, ledger(z(8, 1), [run(z(8, 1), 0, 1)]), true],
   [
     'a later origin than data without commits',
     { ...unmarked, hasCommits: false },
-    history(z(8, 1), [run(z(8, 1), 0, 1)]),
+    ledger(z(8, 1), [run(z(8, 1), 0, 1)]),
     false,
   ],
   [
     'an epoch that only its old log file has',
-    history(z(4, 1), [run(z(2, 1), -1, 6 * hourMs)]),
-    history(z(3, 1), rolledBack),
+    ledger(z(4, 1), [run(z(2, 1), -1, 6 * hourMs)]),
+    ledger(z(3, 1), rolledBack),
     false,
   ],
   [
     'an origin that only an old log file of each has',
-    history(z(3, 9), [run(z(1, 1), -1, hourMs)]),
-    history(z(3, 9), [run(z(1, 1), -1, 2 * hourMs)]),
+    ledger(z(3, 9), [run(z(1, 1), -1, hourMs)]),
+    ledger(z(3, 9), [run(z(1, 1), -1, 2 * hourMs)]),
     false,
   ],
   [
     'another origin in the log file that it still writes',
-    history(z(3, 9), [run(z(1, 1), -1, hourMs)]),
-    history(z(1, 9), [run(z(1, 1), -1, 2 * hourMs)]),
+    ledger(z(3, 9), [run(z(1, 1), -1, hourMs)]),
+    ledger(z(1, 9), [run(z(1, 1), -1, 2 * hourMs)]),
     true,
   ],
   [
     'another recorded origin than its old log file has',
-    history(z(3, 9), [run(z(1, 1), -1, hourMs)]),
-    history(z(3, 9), [origin]),
+    ledger(z(3, 9), [run(z(1, 1), -1, hourMs)]),
+    ledger(z(3, 9), [origin]),
     true,
   ],
   [
     'another origin before a shared run',
     own,
-    history(z(2, 5), [run(z(1, 1), -1, hourMs), run(z(2, 1), -1, 6 * hourMs)]),
+    ledger(z(2, 5), [run(z(1, 1), -1, hourMs), run(z(2, 1), -1, 6 * hourMs)]),
     false,
   ],
-  ['the ensemble that it left to run standalone', alone, history(z(1, 300), [origin]), true],
-  ['a copy of its standalone log', alone, history(z(1, 150), [origin]), false],
-  ['a copy from before it ran standalone', alone, history(z(1, 100), [origin]), false],
+  ['the ensemble that it left to run standalone', alone, ledger(z(1, 300), [origin]), true],
+  ['a copy of its standalone log', alone, ledger(z(1, 150), [origin]), false],
+  ['a copy from before it ran standalone', alone, ledger(z(1, 100), [origin]), false],
 ]
 
 for (const [name, one, other, hasForked] of pairs)
@@ -126,7 +126,7 @@ test('a source may truncate or replace everything after the last commit, and not
 })
 
 test('the uncommitted end of a source counts, unless an operator has chosen that source', () => {
-  const source = history(z(3, 1), rolledBack, { committedZxid: z(1, 50) })
+  const source = ledger(z(3, 1), rolledBack, { committedZxid: z(1, 50) })
   assert.equal(wouldLoseCommits(own, source), true)
   assert.equal(wouldLoseCommits(own, { ...source, chosenEpoch: 3 }, z(1, 50)), false)
   const informed = { ...own, chosenEpoch: 3 }
@@ -134,7 +134,7 @@ test('the uncommitted end of a source counts, unless an operator has chosen that
 })
 
 test('a history may replace one whose last run it shares, and an empty one', () => {
-  const earlier = [history(z(1, 20), [origin]), history(0, []), history(z(1, 20), [])]
+  const earlier = [ledger(z(1, 20), [origin]), ledger(0, []), ledger(z(1, 20), [])]
   assert.deepEqual(
     earlier.map((it) => mayReplace(own, it)),
     [true, true, false],
@@ -170,7 +170,7 @@ test('two prefixes of one history never conflict, whichever runs they know and w
         const committedZxid = zxids[Math.max(0, at - lag)]
         const kept = runs.filter(({ firstZxid }, index) => known[index] && firstZxid <= zxids[at])
         const hasCommits = committedZxid > 0
-        return history(zxids[at], kept.slice(0, runCountMax), { committedZxid, hasCommits })
+        return ledger(zxids[at], kept.slice(0, runCountMax), { committedZxid, hasCommits })
       })
       assert.equal(haveForked(one, other), false)
       assert.equal(wouldLoseCommits(one, other), false)
@@ -180,9 +180,9 @@ test('two prefixes of one history never conflict, whichever runs they know and w
 })
 
 test('a master that lacks the start of an epoch is in another one, and a lagging master is not', () => {
-  assert.equal(lacksStartOf(2, history(z(1, 50), [origin]), own), true)
-  assert.equal(lacksStartOf(2, history(z(1, 100), [origin]), own), false)
-  assert.equal(lacksStartOf(3, history(z(1, 50), [origin]), own), false)
-  const afterEmptyEpoch = history(z(3, 5), [origin, run(z(3, 1), z(2, 0), 6 * hourMs)])
-  assert.equal(lacksStartOf(3, history(z(1, 100), [origin]), afterEmptyEpoch), false)
+  assert.equal(lacksStartOf(2, ledger(z(1, 50), [origin]), own), true)
+  assert.equal(lacksStartOf(2, ledger(z(1, 100), [origin]), own), false)
+  assert.equal(lacksStartOf(3, ledger(z(1, 50), [origin]), own), false)
+  const afterEmptyEpoch = ledger(z(3, 5), [origin, run(z(3, 1), z(2, 0), 6 * hourMs)])
+  assert.equal(lacksStartOf(3, ledger(z(1, 100), [origin]), afterEmptyEpoch), false)
 })

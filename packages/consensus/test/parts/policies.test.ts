@@ -342,8 +342,8 @@ for (const consensus of ['standalone', 'raft'] as const)
     const world = new MemoryEnsemble({ consensus })
     const server = world.add(1, membershipOf({ voters: [1] }), { commitLogCount: 1 })
     const buffers = new Set<unknown>()
-    const append = server.history.append.bind(server.history)
-    server.history.append = (proposal) => {
+    const append = server.ledger.append.bind(server.ledger)
+    server.ledger.append = (proposal) => {
       buffers.add(proposal.bytes.buffer)
       append(proposal)
     }

@@ -9,7 +9,7 @@ for (const engine of engines) {
     const { leader, followers } = ensemble
     ensemble.write()
     followers[0].crash()
-    followers[0].history.wipe()
+    followers[0].ledger.wipe()
     ensemble.serve()
     assert.ok(ensemble.reported(leader.id, 'SERVER_ADMITTED'))
     leader.crash()
@@ -23,20 +23,20 @@ for (const engine of engines) {
     stale.crash()
     const zxid = ensemble.write([leader, wiped])
     for (const server of [leader, wiped]) server.crash()
-    wiped.history.wipe()
+    wiped.ledger.wipe()
     for (const server of [wiped, stale]) server.start()
     world.run(10_000)
     assert.equal(world.leader, undefined)
     assert.ok(ensemble.reported(wiped.id, 'WAITING_TO_JOIN'))
     ensemble.serve()
-    assert.ok(stale.history.applied.some((proposal) => proposal.zxid === zxid))
+    assert.ok(stale.ledger.applied.some((proposal) => proposal.zxid === zxid))
   })
 
   test(`${engine}: an empty majority does not found a new ensemble beside a server that has data`, () => {
     const ensemble = new Ensemble(engine).serve()
     const { followers, world } = ensemble
     for (const server of followers) server.crash()
-    for (const server of followers) server.history.wipe()
+    for (const server of followers) server.ledger.wipe()
     for (const server of followers) server.start()
     world.run(10_000)
     assert.equal(world.leader, undefined)
@@ -47,11 +47,11 @@ for (const engine of engines) {
     const { world } = ensemble
     const [wiped, down] = ensemble.followers
     for (const server of [wiped, down]) server.crash()
-    wiped.history.wipe()
+    wiped.ledger.wipe()
     ensemble.serve([wiped])
     world.run(900)
-    assert.equal(wiped.history.hardState?.standing, 'joining')
-    world.runUntil(() => wiped.history.hardState?.standing === 'member', 500)
+    assert.equal(wiped.ledger.hardState?.standing, 'joining')
+    world.runUntil(() => wiped.ledger.hardState?.standing === 'member', 500)
   })
 
   test(`${engine}: a server of another cluster is refused, and both sides name the two IDs`, () => {
@@ -60,8 +60,8 @@ for (const engine of engines) {
     const { term } = leader
     const [foreign, other] = ensemble.followers
     foreign.crash()
-    const { hardState } = foreign.history
-    foreign.history.hardState = { ...hardState!, clusterId: 'ffffffffffffffff', epoch: 99 }
+    const { hardState } = foreign.ledger
+    foreign.ledger.hardState = { ...hardState!, clusterId: 'ffffffffffffffff', epoch: 99 }
     foreign.start()
     world.run(2_000)
     ensemble.write([leader, other])

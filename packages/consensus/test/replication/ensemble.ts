@@ -67,7 +67,7 @@ export class Ensemble {
   /** Runs until the servers have applied a new transaction. */
   write(servers: readonly MemoryServer[] = this.servers): number {
     const zxid = this.leader.submit('write')
-    this.world.runUntil(() => servers.every(({ history }) => history.applied.at(-1)?.zxid === zxid))
+    this.world.runUntil(() => servers.every(({ ledger }) => ledger.applied.at(-1)?.zxid === zxid))
     return zxid
   }
 

@@ -25,7 +25,7 @@ for (const engine of engines) {
     world.run(10_000)
     world.cut(isolated.id, other.id)
     world.run(10_000)
-    assert.equal(isolated.history.hardState?.epoch, term?.epoch)
+    assert.equal(isolated.ledger.hardState?.epoch, term?.epoch)
     world.heal(isolated.id, leader.id)
     ensemble.serve()
     assert.equal(leader.term, term)
@@ -41,10 +41,10 @@ for (const engine of engines) {
     leader.crash()
     const findCandidate = () => followers.find(({ member }) => member!.status().epoch > epoch)
     world.runUntil(() => findCandidate() !== undefined)
-    const { member, history } = findCandidate()!
-    assert.notEqual(history.applied.at(-1)?.zxid, zxid)
+    const { member, ledger } = findCandidate()!
+    assert.notEqual(ledger.applied.at(-1)?.zxid, zxid)
     member!.applyLog!()
-    assert.equal(history.applied.at(-1)?.zxid, zxid)
+    assert.equal(ledger.applied.at(-1)?.zxid, zxid)
     ensemble.serve(followers).write(followers)
   })
 
@@ -86,7 +86,7 @@ for (const engine of engines) {
     const ensemble = new Ensemble(engine).serve()
     const { leader, world } = ensemble
     const [full, other] = ensemble.followers
-    const { hardState } = full.history
+    const { hardState } = full.ledger
     full.crash()
     full.overrides = { isDiskless: true }
     ensemble.serve().write()
@@ -96,7 +96,7 @@ for (const engine of engines) {
     world.run(5_000)
     assert.ok(leader.delivered.every((proposal) => proposal.zxid !== zxid))
     assert.equal(world.leader, undefined)
-    assert.equal(full.history.hardState, hardState)
+    assert.equal(full.ledger.hardState, hardState)
   })
 
   test(`${engine}: a stopped server has made its log durable and closed its connections`, () => {
@@ -106,7 +106,7 @@ for (const engine of engines) {
     let isStopped = false
     leader.member?.stop(() => (isStopped = true))
     world.runUntil(() => isStopped)
-    assert.equal(leader.history.durableZxid, zxid)
+    assert.equal(leader.ledger.durableZxid, zxid)
     ensemble.serve(followers)
     assert.equal(leader.term, undefined)
   })

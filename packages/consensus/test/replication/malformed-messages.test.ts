@@ -83,7 +83,7 @@ for (const engine of engines) {
       world.run(20)
     }
     assert.equal(leader.term, term)
-    assert.deepEqual(follower.history.applied, leader.history.applied)
+    assert.deepEqual(follower.ledger.applied, leader.ledger.applied)
   })
 
   test(`${engine}: an entry with a valid header and a corrupt body closes the link and is not logged`, () => {
@@ -99,18 +99,18 @@ for (const engine of engines) {
       textTransaction(zxid, 'cut short').subarray(0, txnHeaderLength + 6),
     )
     follower.newestLinkTo(leader.id).listener!.received(writer.bytes, 0, writer.position)
-    assert.equal(follower.history.lastZxid, zxid - 1)
+    assert.equal(follower.ledger.lastZxid, zxid - 1)
     assert.equal(follower.term, undefined)
     assert.match(ensemble.reported(follower.id, 'LEADER_BROKEN')!, /malformed transaction/)
     ensemble.serve().write()
-    assert.deepEqual(follower.history.applied, leader.history.applied)
+    assert.deepEqual(follower.ledger.applied, leader.ledger.applied)
   })
 
   test(`${engine}: a question with an implausible epoch, or from an unknown server, changes no epoch`, () => {
     const ensemble = new Ensemble(engine).serve()
     const { leader, world } = ensemble
     const { term } = leader
-    const own = { clusterId: leader.history.hardState!.clusterId, isClusterFinal: true }
+    const own = { clusterId: leader.ledger.hardState!.clusterId, isClusterFinal: true }
     const none = { clusterId: '', isClusterFinal: false }
     const senders = [
       { serverId: 77, identity: none, epoch: 5 },
@@ -147,7 +147,7 @@ for (const engine of engines) {
     const ensemble = new Ensemble(engine).serve()
     const [away, ...others] = ensemble.servers
     for (const server of ensemble.servers) server.crash()
-    for (const { history } of others) history.hardState = { ...history.hardState!, epoch: 500_000 }
+    for (const { ledger } of others) ledger.hardState = { ...ledger.hardState!, epoch: 500_000 }
     ensemble.serve(others).serve()
     assert.ok(away.term!.epoch > 500_000)
   })

@@ -21,10 +21,10 @@ test('a proposer with an old configuration spends no ballot without a majority o
   }
   world.run(50)
   for (const server of [leader, ...joiners]) server.crash()
-  const { epoch } = informed.history.hardState!
+  const { epoch } = informed.ledger.hardState!
   stale.start()
   world.run(10_000)
-  assert.equal(informed.history.hardState?.epoch, epoch)
+  assert.equal(informed.ledger.hardState?.epoch, epoch)
   ensemble.serve([stale, informed, joiners[0]])
 })
 
@@ -37,11 +37,11 @@ test('a proposer whose fetch keeps failing backs off', () => {
   world.run(50)
   world.brokenQuorumPorts.set(holder.id, 'closes')
   leader.crash()
-  const { epoch } = holder.history.hardState!
+  const { epoch } = holder.ledger.hardState!
   stale.start()
   // 100 ticks.
   world.run(20_000)
-  const spent = holder.history.hardState!.epoch - epoch
+  const spent = holder.ledger.hardState!.epoch - epoch
   assert.ok(spent < 80, `${spent} ballots`)
   world.brokenQuorumPorts.clear()
   ensemble.serve([stale, holder])

@@ -2,7 +2,7 @@
  * The commands of election transcripts.
  *
  *     servers 1 2 3 [observers 4 5] [groups 1,2,3 4,5,6] [weights 1=0 2=3]
- *     history 2 epoch=1 zxid=1:5          zxid=none: its data are gone
+ *     ledger 2 epoch=1 zxid=1:5          zxid=none: its data are gone
  *     part 3 elector                      what it contributes from its next start on
  *     start 1 2                           begin an election, or the next round
  *     deliver all | deliver 1->2 3->1     the oldest message of each path
@@ -25,13 +25,13 @@ import type { Vote } from '../../src/zab/election/vote.ts'
 import { membershipOf, type MembershipShape } from '../world/memberships.ts'
 import { ElectionWorld, type Message } from '../zab/election/election-world.ts'
 import { type Command, pairIn, TranscriptPlayer, valuesIn, zxidIn } from './transcript.ts'
-import { zxidText } from '../world/memory-history.ts'
+import { zxidText } from '../world/memory-ledger.ts'
 
 export class ElectionTranscript extends TranscriptPlayer {
   #world: ElectionWorld | undefined
   protected readonly commands: ReadonlyMap<string, Command> = new Map<string, Command>([
     ['servers', (words) => this.#servers(words)],
-    ['history', (words) => this.#history(words)],
+    ['history', (words) => this.#ledger(words)],
     ['part', ([id, part]) => this.#part(Number(id), part as ElectionPart)],
     ['start', (words) => words.forEach((id) => this.#here.start(Number(id)))],
     ['crash', (words) => words.forEach((id) => this.#here.crash(Number(id)))],
@@ -76,11 +76,11 @@ export class ElectionTranscript extends TranscriptPlayer {
     })
   }
 
-  #history([id, ...words]: readonly string[]): void {
+  #ledger([id, ...words]: readonly string[]): void {
     const values = valuesIn(words)
     const server = this.#here.server(Number(id))
-    server.history = {
-      ...server.history,
+    server.ledger = {
+      ...server.ledger,
       currentEpoch: Number(values.get('epoch') ?? 0),
       lastZxid: zxidIn(values.get('zxid') ?? '0:0'),
     }
@@ -88,7 +88,7 @@ export class ElectionTranscript extends TranscriptPlayer {
 
   #part(id: number, part: ElectionPart): void {
     const server = this.#here.server(id)
-    server.history = { ...server.history, part }
+    server.ledger = { ...server.ledger, part }
   }
 
   #deliver(words: readonly string[]): void {
@@ -159,8 +159,8 @@ export class ElectionTranscript extends TranscriptPlayer {
 
   /** Does what the engine does when a role ends with a designated leader. */
   #designate(id: string, leader: number): void {
-    const { machine, history, committed } = this.#here.server(Number(id))
-    const { lastZxid: zxid, currentEpoch: peerEpoch } = history
+    const { machine, ledger, committed } = this.#here.server(Number(id))
+    const { lastZxid: zxid, currentEpoch: peerEpoch } = ledger
     const role = isFollower(committed, Number(id)) ? 'following' : 'observing'
     machine.leave()
     machine.designate(leader === Number(id) ? 'leading' : role, {

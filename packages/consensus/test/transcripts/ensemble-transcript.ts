@@ -5,7 +5,7 @@
  *         [masters]             followers serve observers
  *         [groups=1,2,3/4/5]    a quorum is a majority of most groups
  *     server 4                      one more, which is no member yet
- *     history 2 log=1:1-1:4,2:1 [snapshot=1:0] [epoch=2] [accepted=2] [sizes=100,30]     bytes of its snapshot and log
+ *     ledger 2 log=1:1-1:4,2:1 [snapshot=1:0] [epoch=2] [accepted=2] [sizes=100,30]     bytes of its snapshot and log
  *     start 1 2 | crash 1
  *     run 300                       ms of virtual time
  *     until 1 2 serve | until 3 leads | until 1 looks | until 1 2 2:4       …the last they applied
@@ -33,7 +33,7 @@ import { memberHardState } from '../../src/engine/hard-state.ts'
 import type { ForwardedRequest, LearnerTerm, Proposal } from '../../src/engine/terms.ts'
 import type { Membership } from '../../src/quorum/membership.ts'
 import type { ZabOptions } from '../../src/zab/zab-ports.ts'
-import { zxidText } from '../world/memory-history.ts'
+import { zxidText } from '../world/memory-ledger.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { MessageTrace } from './message-trace.ts'
 import { PacketTrace } from './packet-trace.ts'
@@ -54,7 +54,7 @@ export class EnsembleTranscript extends TranscriptPlayer {
   protected readonly commands: ReadonlyMap<string, Command> = new Map<string, Command>([
     ['servers', (words) => this.#servers(words)],
     ['server', ([id]) => this.#add(Number(id))],
-    ['history', (words) => this.#history(words)],
+    ['history', (words) => this.#ledger(words)],
     ['start', (words) => words.forEach((id) => this.#at(id).start())],
     ['crash', (words) => words.forEach((id) => this.#at(id).crash())],
     ['run', ([ms]) => this.#world.run(Number(ms))],
@@ -76,7 +76,7 @@ export class EnsembleTranscript extends TranscriptPlayer {
     ['pings', ([word]) => (this.#arePingsShown = word === 'on')],
     ['messages', ([word]) => (this.#areMessagesShown = word === 'on')],
     ['favour', ([id]) => (this.#favoured = Number(id))],
-    ['wipe', ([id]) => this.#at(id).history.wipe()],
+    ['wipe', ([id]) => this.#at(id).ledger.wipe()],
     ['transfer', ([id, to]) => this.#transfer(this.#at(id), Number(to))],
     ['state', () => this.#state()],
     ['logs', () => this.#logs()],
@@ -156,36 +156,36 @@ export class EnsembleTranscript extends TranscriptPlayer {
 
   #add(id: number): void {
     const server = this.#world.add(id, this.#membership!, this.#options)
-    server.history.recentCountMax = this.#options.commitLogCount!
+    server.ledger.recentCountMax = this.#options.commitLogCount!
   }
 
-  #history([id, ...words]: readonly string[]): void {
+  #ledger([id, ...words]: readonly string[]): void {
     const values = valuesIn(words)
-    const { history } = this.#at(id)
+    const { ledger } = this.#at(id)
     const log = zxidsIn(values.get('log') ?? '').map(proposalOf)
     const snapshotZxid = zxidIn(values.get('snapshot') ?? '0:0')
     const currentEpoch = Number(values.get('epoch') ?? 0)
     const acceptedEpoch = Number(values.get('accepted') ?? currentEpoch)
     const [snapshotBytes, logBytes] = (values.get('sizes') ?? '0,0').split(',').map(Number)
     const snapshot = snapshotZxid === 0 ? [] : [proposalOf(snapshotZxid)]
-    history.sizes = { snapshotBytes, logBytes }
-    history.plant({ log, snapshot, snapshotZxid, currentEpoch, acceptedEpoch })
+    ledger.sizes = { snapshotBytes, logBytes }
+    ledger.plant({ log, snapshot, snapshotZxid, currentEpoch, acceptedEpoch })
     const engine = this.#consensus
     if (engine === undefined) return
     const state = memberHardState({ engine, clusterId: '0123456789abcdef', epoch: currentEpoch })
-    history.hardState = engine === 'raft' ? state : { ...state, acceptedEpoch }
+    ledger.hardState = engine === 'raft' ? state : { ...state, acceptedEpoch }
   }
 
   #until(words: readonly string[]): void {
     const what = words.at(-1)!
     const servers = words.map(Number).filter((id) => id > 0)
     const isSo = (id: number): boolean => {
-      const { term, engine, history } = this.#world.server(id)
-      if (words.includes('appends')) return history.lastZxid === zxidIn(what)
+      const { term, engine, ledger } = this.#world.server(id)
+      if (words.includes('appends')) return ledger.lastZxid === zxidIn(what)
       if (what === 'serve') return term !== undefined
       if (what === 'leads') return term?.role === 'leading'
       if (what === 'looks') return engine?.state === 'looking' && term === undefined
-      return history.applied.at(-1)?.zxid === zxidIn(what)
+      return ledger.applied.at(-1)?.zxid === zxidIn(what)
     }
     this.#world.runUntil(() => servers.every(isSo))
   }
@@ -231,16 +231,15 @@ export class EnsembleTranscript extends TranscriptPlayer {
   }
 
   #logs(): void {
-    for (const { id, history } of this.#world.servers) {
-      const applied = history.applied.map(({ zxid }) => zxidText(zxid)).join(' ')
-      const log = history.log.map(({ zxid }) => zxidText(zxid)).join(' ')
-      const same = log === applied || history.snapshotZxid > 0 ? '' : `; log ${log}`
-      const behind =
-        history.snapshotZxid > 0 ? `; log behind ${zxidText(history.snapshotZxid)}` : ''
-      const { epoch, acceptedEpoch, engine } = history.hardState ?? {
+    for (const { id, ledger } of this.#world.servers) {
+      const applied = ledger.applied.map(({ zxid }) => zxidText(zxid)).join(' ')
+      const log = ledger.log.map(({ zxid }) => zxidText(zxid)).join(' ')
+      const same = log === applied || ledger.snapshotZxid > 0 ? '' : `; log ${log}`
+      const behind = ledger.snapshotZxid > 0 ? `; log behind ${zxidText(ledger.snapshotZxid)}` : ''
+      const { epoch, acceptedEpoch, engine } = ledger.hardState ?? {
         engine: 'zab',
-        epoch: history.currentEpoch,
-        acceptedEpoch: history.acceptedEpoch,
+        epoch: ledger.currentEpoch,
+        acceptedEpoch: ledger.acceptedEpoch,
       }
       const epochs =
         engine === 'raft' ? `term ${epoch}` : `epoch ${epoch}, accepted ${acceptedEpoch}`

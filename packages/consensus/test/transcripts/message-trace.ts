@@ -4,7 +4,7 @@ import * as replicationWire from '../../src/replication/network/replication-wire
 import { long } from '@quorate/protocol/jute/codec'
 import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
 import type { ReceivedPacket } from '../../src/parts/peers/packet-channel.ts'
-import { signature, zxidText } from '../world/memory-history.ts'
+import { signature, zxidText } from '../world/memory-ledger.ts'
 
 const { answerCodec, dataOf, Message, questionCodec, QuestionKind } = replicationWire
 

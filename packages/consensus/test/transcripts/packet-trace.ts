@@ -14,7 +14,7 @@ import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { membershipTextIn } from '../../src/parts/log/txn-bytes.ts'
-import { zxidText } from '../world/memory-history.ts'
+import { zxidText } from '../world/memory-ledger.ts'
 import { textOf } from '../world/transactions.ts'
 
 const nameByType: ReadonlyMap<number, string> = new Map(

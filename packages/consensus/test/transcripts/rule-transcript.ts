@@ -15,7 +15,7 @@ import { parseMembership } from '../../src/quorum/parse-membership.ts'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { serverLine } from '../world/memberships.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
-import { zxidText } from '../world/memory-history.ts'
+import { zxidText } from '../world/memory-ledger.ts'
 import type { MemoryServer } from '../world/memory-server.ts'
 import { textTransaction, txnOf } from '../world/transactions.ts'
 import { fieldsIn, idsIn, ScriptedPeer } from './scripted-peer.ts'
@@ -104,9 +104,9 @@ class Scene {
     hold: () => (this.#server.isDiskHeld = true),
     complete: () => this.#server.completeNext(),
     release: () => this.#server.releaseDisk(),
-    purge: ([zxid]) => this.#server.history.takeSnapshot(zxidIn(zxid)),
+    purge: ([zxid]) => this.#server.ledger.takeSnapshot(zxidIn(zxid)),
     spool: ([bytes]) => {
-      const receiver = this.#server.history.receiver!
+      const receiver = this.#server.ledger.receiver!
       receiver.queuedBytes = Number(bytes)
       if (bytes === '0') receiver.onDrained?.()
     },
@@ -144,14 +144,14 @@ class Scene {
     // The step runs inside the next delivery, which is printed when it returns.
     onDelivery: (words) => this.#onDelivery.push(...words),
     refuseState: () =>
-      Object.assign(this.#server.history.receiver!, {
+      Object.assign(this.#server.ledger.receiver!, {
         isOpen: false,
         install: (done: (refusal: Error) => void) => done(new Error('unusable')),
       }),
     tearLog: () => {
-      const { history } = this.#server
-      const read = history.readAfter.bind(history)
-      history.readAfter = (after) => Object.assign(read(after)!, { next: () => false })
+      const { ledger } = this.#server
+      const read = ledger.readAfter.bind(ledger)
+      ledger.readAfter = (after) => Object.assign(read(after)!, { next: () => false })
     },
     show: (keys) => this.#show(keys),
   }
@@ -173,11 +173,11 @@ class Scene {
   }
 
   end(): void {
-    const { history } = this.#server
+    const { ledger } = this.#server
     assert.match(this.effectsOf(['stop', 'release']), /stopped/)
-    assert.equal(history.durableZxid, history.lastZxid, 'the log is not durable')
+    assert.equal(ledger.durableZxid, ledger.lastZxid, 'the log is not durable')
     assert.ok(!this.#world.step(), 'a timer or dial is left')
-    assert.ok(history.opened.size === 0 && !history.receiver?.isOpen, 'a file is left open')
+    assert.ok(ledger.opened.size === 0 && !ledger.receiver?.isOpen, 'a file is left open')
     for (const { links } of this.#peerById.values())
       assert.ok(
         links.every((it) => it.isClosed),
@@ -219,10 +219,10 @@ class Scene {
       ...Object.fromEntries(settings),
     }
     const server = (this.#server = this.#world.add(1, parseMembership(membership), options))
-    const { history } = server
+    const { ledger } = server
     const standing = (['founding', 'joining'] as const).find((it) => words.includes(it)) ?? 'member'
-    history.plant({ log: zxidsIn(values.get('log') ?? '1:1-1:3').map(txnOf) })
-    history.hardState = {
+    ledger.plant({ log: zxidsIn(values.get('log') ?? '1:1-1:3').map(txnOf) })
+    ledger.hardState = {
       engine,
       clusterId,
       standing,
@@ -230,12 +230,12 @@ class Scene {
       votedFor: number('vote', -1),
       acceptedEpoch,
     }
-    if (words.includes('blank')) history.wipe()
-    Object.assign(history, {
+    if (words.includes('blank')) ledger.wipe()
+    Object.assign(ledger, {
       needsSnapshot: words.includes('damaged'),
       isImageLate: true,
       surveyAfter: (_: number, ready: (log: object) => void) =>
-        server.after(0, () => ready(history)),
+        server.after(0, () => ready(ledger)),
     })
     server.consensus = engine
     server.enforcesGrants = () => false
@@ -256,13 +256,13 @@ class Scene {
   }
 
   #show(keys: readonly string[]): void {
-    const { member, history, lastSeen, contactMs, isTurnEndDue } = this.#server
+    const { member, ledger, lastSeen, contactMs, isTurnEndDue } = this.#server
     const status = member!.status()
     const values: Record<string, unknown> = {
       ...status,
       contactMs,
       isTurnEndDue,
-      applied: zxidText(history.appliedZxids.at(-1) ?? -1),
+      applied: zxidText(ledger.appliedZxids.at(-1) ?? -1),
       latest: zxidText(lastSeen.version),
       heard: [...status.lastContactMsByServerId.keys()],
       caughtUp: status.learners.filter((it) => it.isCaughtUp).map((it) => it.serverId),

@@ -9,7 +9,7 @@
 import assert from 'node:assert/strict'
 import type { Proposal, Term } from '../../src/engine/terms.ts'
 import type { QuorumSystem } from '../../src/quorum/quorum-system.ts'
-import { zxidText } from './memory-history.ts'
+import { zxidText } from './memory-ledger.ts'
 import type { MemoryEnsemble } from './memory-ensemble.ts'
 import type { MemoryServer } from './memory-server.ts'
 
@@ -37,22 +37,22 @@ export class Agreement {
   }
 
   termStarted(server: MemoryServer, term: Term): void {
-    const { id, history } = server
+    const { id, ledger } = server
     this.#askedBySync.set(id, [])
     if (term.role === 'leading') this.#leadingStarted(server, term.epoch)
     else
       assert.ok(
-        history.applied.length <= this.order.length,
+        ledger.applied.length <= this.order.length,
         `server ${id} has applied what nobody delivered`,
       )
-    const common = Math.min(this.order.length, history.applied.length)
-    for (let at = 0; at < common; at++) this.#sameAt(server, at, history.applied[at])
+    const common = Math.min(this.order.length, ledger.applied.length)
+    for (let at = 0; at < common; at++) this.#sameAt(server, at, ledger.applied[at])
     // What a leader starts with is delivered by that.
-    if (term.role === 'leading') this.order.push(...history.applied.slice(this.order.length))
+    if (term.role === 'leading') this.order.push(...ledger.applied.slice(this.order.length))
   }
 
   delivered(server: MemoryServer, proposal: Proposal): void {
-    const at = server.history.applied.length - 1
+    const at = server.ledger.applied.length - 1
     if (at < this.order.length) this.#sameAt(server, at, proposal)
     else {
       assert.equal(at, this.order.length, `server ${server.id} skips what was delivered`)
@@ -86,7 +86,7 @@ export class Agreement {
   }
 
   #isUpToDate(server: MemoryServer, deliveredBefore: number, what: string): void {
-    const { length } = server.history.applied
+    const { length } = server.ledger.applied
     assert.ok(
       length >= deliveredBefore,
       `server ${server.id} ${what} with ${length} transactions; ${deliveredBefore} were delivered before it asked`,
@@ -94,15 +94,15 @@ export class Agreement {
   }
 
   #leadingStarted(server: MemoryServer, epoch: number): void {
-    const { id, history } = server
+    const { id, ledger } = server
     const before = this.#leaderByEpoch.get(epoch)
     assert.ok(before === undefined, `epoch ${epoch} has the leaders ${before} and ${id}`)
     this.#leaderByEpoch.set(epoch, id)
     assert.ok(
-      history.applied.length >= this.order.length,
+      ledger.applied.length >= this.order.length,
       `leader ${id} of epoch ${epoch} lacks what was delivered`,
     )
-    const { lastZxid } = history
+    const { lastZxid } = ledger
     this.#onQuorum(server, lastZxid)
     assert.ok(
       this.#quorumsOf(server).isQuorum((it) => this.#epochAt(it) >= epoch),
@@ -124,16 +124,16 @@ export class Agreement {
   }
 
   #epochAt(id: number): number {
-    const history = this.#world().serverById.get(id)?.history
+    const ledger = this.#world().serverById.get(id)?.ledger
     return Math.max(
-      history?.hardState?.epoch ?? history?.currentEpoch ?? 0,
+      ledger?.hardState?.epoch ?? ledger?.currentEpoch ?? 0,
       this.#lostById.get(id)?.epoch ?? 0,
     )
   }
 
   #durableAt(id: number): number {
     return Math.max(
-      this.#world().serverById.get(id)?.history.durableZxid ?? -1,
+      this.#world().serverById.get(id)?.ledger.durableZxid ?? -1,
       this.#lostById.get(id)?.zxid ?? -1,
     )
   }

@@ -8,7 +8,7 @@ import type { Membership } from '../../src/quorum/membership.ts'
 import type { ZabOptions, ZabReport } from '../../src/zab/zab-ports.ts'
 import { setProbeListener } from '@quorate/protocol/platform/code-probes'
 import { MemoryServer } from './memory-server.ts'
-import { MemoryHistory } from './memory-history.ts'
+import { MemoryLedger } from './memory-ledger.ts'
 import { MemoryNetwork } from './memory-network.ts'
 
 export interface EnsembleObserver {
@@ -31,7 +31,7 @@ export type PortFailure = 'refuses' | 'drops' | 'hangs' | 'closes'
 export interface MemoryEnsembleOptions {
   /** The engine, from `createEngine`. Default: a bare `ZabEngine`. */
   readonly consensus?: EngineName | undefined
-  readonly History?: typeof MemoryHistory | undefined
+  readonly Ledger?: typeof MemoryLedger | undefined
   /** The random source of a server's engine. */
   readonly random?: (serverId: number) => number
   readonly observer?: EnsembleObserver
@@ -56,7 +56,7 @@ export class MemoryEnsemble extends MemoryNetwork<MemoryServer> {
   firewall: (from: number, to: number, port: PeerPort) => PortFailure | undefined = (_, to, port) =>
     port === 'quorum' ? this.brokenQuorumPorts.get(to) : undefined
   readonly consensus: EngineName | undefined
-  readonly History: typeof MemoryHistory
+  readonly Ledger: typeof MemoryLedger
   readonly random: (serverId: number) => number
   readonly observer: EnsembleObserver
   readonly delayMs: () => number
@@ -68,7 +68,7 @@ export class MemoryEnsemble extends MemoryNetwork<MemoryServer> {
   constructor(options: MemoryEnsembleOptions = {}) {
     super()
     this.consensus = options.consensus
-    this.History = options.History ?? MemoryHistory
+    this.Ledger = options.Ledger ?? MemoryLedger
     this.random = options.random ?? ((serverId) => (serverId % 10) / 10)
     this.observer = options.observer ?? {}
     this.delayMs = options.delayMs ?? (() => 1)
@@ -78,7 +78,7 @@ export class MemoryEnsemble extends MemoryNetwork<MemoryServer> {
 
   /** The engines check their costly invariants too, as they do in the simulator. Those assume a correct disk. */
   override step(): boolean {
-    if (this.History !== MemoryHistory) return super.step()
+    if (this.Ledger !== MemoryLedger) return super.step()
     const previous = setProbeListener(() => {})
     try {
       return super.step()

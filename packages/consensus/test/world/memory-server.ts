@@ -1,4 +1,4 @@
-/** One server of a `MemoryEnsemble`: an engine, its history in memory, and a replica that only records the engine's calls. */
+/** One server of a `MemoryEnsemble`: an engine, its ledger in memory, and a replica that only records the engine's calls. */
 import { createEngine } from '../../src/create-engine.ts'
 import { engineDefaults } from '../../src/engine/engine-options.ts'
 import type { EnginePorts } from '../../src/engine/engine-ports.ts'
@@ -25,7 +25,7 @@ import { zabDefaults, type ZabOptions, type ZabReport } from '../../src/zab/zab-
 import type { Notification } from '@quorate/protocol/peer/notification'
 import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import type { MemoryHistory } from './memory-history.ts'
+import type { MemoryLedger } from './memory-ledger.ts'
 import { MemoryLink } from './memory-link.ts'
 import type { MemoryEnsemble } from './memory-ensemble.ts'
 import { reconfigTxn, textTransaction } from './transactions.ts'
@@ -37,7 +37,7 @@ interface Operation {
 }
 
 export class MemoryServer extends MemoryNode implements ConsensusHost {
-  readonly history: MemoryHistory
+  readonly ledger: MemoryLedger
   /** Takes the place of the recording replica. */
   replica:
     | Pick<ConsensusHost, 'leadingStarted' | 'learningStarted' | 'termEnded' | 'membershipChanged'>
@@ -78,7 +78,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
     super(world, id, membership)
     this.#world = world
     this.#options = { ...zabDefaults, tickTimeMs: 200, serverId: id, ...options }
-    this.history = new world.History((what, run) => this.#later({ what, run }))
+    this.ledger = new world.Ledger((what, run) => this.#later({ what, run }))
   }
 
   start(): void {
@@ -87,7 +87,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
     if (consensus !== undefined) return this.#startMember(consensus)
     this.engine = new ZabEngine(this.#options, {
       clock: this,
-      history: this.history,
+      ledger: this.ledger,
       memberships: this,
       election: {
         hasDelivered: true,
@@ -115,7 +115,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
     this.#touched = []
     for (const link of this.#links) link.abandon()
     this.delivered = []
-    this.history.crash()
+    this.ledger.crash()
   }
 
   // What a replica does.
@@ -268,16 +268,16 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
   }
 
   #startMember(consensus: EngineName): void {
-    const { id, history } = this
+    const { id, ledger } = this
     const world = this.#world
     this.member = createEngine(
       consensus,
       { ...engineDefaults, ...this.#options, ...this.overrides },
       {
         clock: this,
-        log: history,
-        snapshots: history,
-        hardState: history,
+        log: ledger,
+        snapshots: ledger,
+        hardState: ledger,
         memberships: this,
         host: this,
         dial: this.dial,
@@ -317,11 +317,11 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
     this.#world.observer.termStarted?.(this.id, term)
   }
 
-  /** Applies each delivered transaction to the history before the host sees it. */
+  /** Applies each delivered transaction to the ledger before the host sees it. */
   #applying<Host extends LeaderHost | LearnerHost>(host: Host): Host {
     const deliver = ({ zxid, bytes }: Proposal): void => {
       const proposal = { zxid, bytes: bytes.slice() }
-      this.history.apply(proposal)
+      this.ledger.apply(proposal)
       this.delivered.push(proposal)
       this.#world.observer.delivered?.(this.id, proposal)
       host.deliver(proposal)

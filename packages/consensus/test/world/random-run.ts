@@ -109,9 +109,9 @@ export class RandomRun {
     const isImageLate = this.#prng.chance(0.5)
     return [...voters, ...observers, ...nonMembers].map((id) => {
       const server = this.#world.add(id, membership, options)
-      server.history.recentCountMax = commitLogCount
-      server.history.isImageLate = isImageLate
-      server.history.sizes = { snapshotBytes: 100, logBytes: this.#prng.pick([20, 50]) }
+      server.ledger.recentCountMax = commitLogCount
+      server.ledger.isImageLate = isImageLate
+      server.ledger.sizes = { snapshotBytes: 100, logBytes: this.#prng.pick([20, 50]) }
       return server
     })
   }
@@ -187,14 +187,14 @@ export class RandomRun {
     if (isVoter && !this.#mayLoseVoter(server)) return
     if (server.isUp) server.crash()
     this.#agreement.diskLost(server)
-    server.history.wipe()
+    server.ledger.wipe()
   }
 
   /** A voter of Raft or Paxos may lose its disk if the others have theirs and are a majority without it. */
   #mayLoseVoter(server: MemoryServer): boolean {
     if (this.#world.consensus === undefined) return false
     const isIntact = (id: number): boolean =>
-      id !== server.id && this.#world.server(id).history.hardState?.standing === 'member'
+      id !== server.id && this.#world.server(id).ledger.hardState?.standing === 'member'
     return this.#servers.every(({ committed, lastSeen }) =>
       [committed, lastSeen].every(
         ({ quorums }) =>
@@ -205,10 +205,10 @@ export class RandomRun {
   }
 
   /** Takes a snapshot of what is committed and durable, and purges the log up to there. */
-  #snapshot({ term, history }: MemoryServer): void {
-    const delivered = history.applied.at(-1)?.zxid
+  #snapshot({ term, ledger }: MemoryServer): void {
+    const delivered = ledger.applied.at(-1)?.zxid
     if (term !== undefined && delivered !== undefined)
-      history.takeSnapshot(Math.min(delivered, history.durableZxid))
+      ledger.takeSnapshot(Math.min(delivered, ledger.durableZxid))
   }
 
   #sync(server: MemoryServer): void {
@@ -266,6 +266,6 @@ export class RandomRun {
       this.#world.run(2_000)
     }
     assert.ok(order.length > deliveredBefore && isConfirmed, 'what is proposed is not delivered')
-    this.#world.runUntil(() => servers.every((it) => it.history.applied.length === order.length))
+    this.#world.runUntil(() => servers.every((it) => it.ledger.applied.length === order.length))
   }
 }

@@ -8,8 +8,8 @@ const quorate = { capabilities: 0 }
 
 /** Server 1 of three. */
 function membersOf(peersWithData: readonly number[] = []): ApacheMembers {
-  const { history, memberships } = new RoleFixture().ports
-  return new ApacheMembers(1, { history: { ...history, peersWithData }, memberships })
+  const { ledger, memberships } = new RoleFixture().ports
+  return new ApacheMembers(1, { ledger: { ...ledger, peersWithData }, memberships })
 }
 
 test('a member runs the program that has sent its latest notification', () => {

@@ -64,13 +64,13 @@ function following(fixture = started()) {
 
 function remembering(peersWithData: readonly number[], options: RoleFixtureOptions = {}) {
   const fixture = new RoleFixture({ disk: diskAt11, ...options })
-  fixture.history.peersWithData = peersWithData
+  fixture.ledger.peersWithData = peersWithData
   return fixture.startEngine()
 }
 
 test('a damaged voter hides its vote, and then follows in order to get the proposals in flight', () => {
   const fixture = new RoleFixture({ disk: inEpoch1, options: { reconfigEnabled: true } })
-  fixture.history.needsSnapshot = true
+  fixture.ledger.needsSnapshot = true
   fixture.memberships.lastSeen = membershipOf({ voters: [1, 2, 3], version: z12 })
   fixture.startEngine().notify(2)
   for (const it of fixture.notifications)
@@ -81,7 +81,7 @@ test('a damaged voter hides its vote, and then follows in order to get the propo
 })
 
 test('beside a damaged voter, an empty server votes only for a server with data', () => {
-  for (const [history, expected] of [
+  for (const [ledger, expected] of [
     [{}, noVote],
     [{ peerEpoch: 1 }, 3],
     [{ zxid: 5 }, 3],
@@ -90,7 +90,7 @@ test('beside a damaged voter, an empty server votes only for a server with data'
     fixture.notify(9, { capabilities: needsRepair })
     assert.equal(voteOf(fixture).leader, 1)
     fixture.notify(2, { leader: noVote, capabilities: needsRepair })
-    fixture.notify(3, history)
+    fixture.notify(3, ledger)
     assert.equal(voteOf(fixture).leader, expected)
     fixture.notify(2, { leader: noVote })
     assert.equal(voteOf(fixture).leader, 1)
@@ -105,16 +105,16 @@ test('beside a damaged voter, an empty server votes only for a server with data'
 test('a server remembers each member that has had data, for as long as it is a member', () => {
   const fixture = remembering([8], { options: { reconfigEnabled: true } })
   for (const id of [2, 2, 9]) fixture.notify(id, { leader: noVote, capabilities: hasData })
-  assert.deepEqual([fixture.history.peersWithData, voteOf(fixture).capabilities], [[8, 2], hasData])
+  assert.deepEqual([fixture.ledger.peersWithData, voteOf(fixture).capabilities], [[8, 2], hasData])
   const { leader } = following(fixture)
-  assert.deepEqual(fixture.history.peersWithData, [2])
+  assert.deepEqual(fixture.ledger.peersWithData, [2])
   leader.send(
     PacketType.proposal,
     z21,
     reconfigTxn(z21, membershipOf({ voters: [1, 3], version: z21 }).text),
   )
   leader.send(PacketType.commitAndActivate, z21, encodeDesignatedLeader(3))
-  assert.deepEqual([fixture.history.peersWithData, fixture.calls.at(-1)], [[], 'restart'])
+  assert.deepEqual([fixture.ledger.peersWithData, fixture.calls.at(-1)], [[], 'restart'])
 })
 
 test('a server announces its data only after its first synchronisation', () => {
@@ -142,12 +142,12 @@ for (const lastZxid of [z11, z12])
     const emptied = { id: 2, lastZxid: 0, epoch: 0 }
     follow(fixture, fixture.engine, emptied)
     fixture.run(100)
-    assert.deepEqual([fixture.history.currentEpoch, fixture.reports], [1, ['VOTER_EMPTIED']])
-    const ahead = { lastZxid, epoch: 1, capabilities: PeerCapability.sendsHistory }
+    assert.deepEqual([fixture.ledger.currentEpoch, fixture.reports], [1, ['VOTER_EMPTIED']])
+    const ahead = { lastZxid, epoch: 1, capabilities: PeerCapability.sendsLedger }
     follow(fixture, fixture.engine, { ...(lastZxid > z11 ? ahead : emptied), id: 3 })
     fixture.run(100)
     assert.deepEqual(
-      [fixture.history.currentEpoch, fixture.engine.state],
+      [fixture.ledger.currentEpoch, fixture.engine.state],
       lastZxid > z11 ? [1, 'looking'] : [2, 'leading'],
     )
   })
@@ -237,7 +237,7 @@ for (const lostId of [2, 3])
 test('a learner tells its leader whether its files are damaged', () => {
   for (const isDamaged of [true, false]) {
     const fixture = new RoleFixture({ disk: inEpoch1 })
-    fixture.history.needsSnapshot = isDamaged
+    fixture.ledger.needsSnapshot = isDamaged
     const [{ data }] = fixture.learn().sent(PacketType.followerInfo)
     const { capabilities = 0 } = decodeLearnerInfo(data, 0, data.length)!
     assert.equal((capabilities & needsRepair) !== 0, isDamaged)
@@ -264,9 +264,9 @@ test('the tail of the log is applied on request only between roles', () => {
   leader.hangUp()
   engine.applyLog()
   fixture.completeAll()
-  assert.deepEqual(fixture.history.appliedZxids, [z11])
+  assert.deepEqual(fixture.ledger.appliedZxids, [z11])
   engine.applyLog()
-  assert.deepEqual(fixture.history.appliedZxids, [z11, z21])
+  assert.deepEqual(fixture.ledger.appliedZxids, [z11, z21])
 })
 
 test('an offered membership is adopted only during an election, and only if it is newer', () => {
@@ -347,7 +347,7 @@ test('a successor with a quorum announces itself ten times while its disk is slo
 test('a server without an intact disk does not lead when it is named', () => {
   for (const isDiskless of [true, false]) {
     const { fixture, leader, engine } = following(started({ options: { isDiskless } }))
-    fixture.history.needsSnapshot = !isDiskless
+    fixture.ledger.needsSnapshot = !isDiskless
     leader.send(PacketType.stepDown, 1)
     assert.equal(engine.state, 'looking')
   }
@@ -432,8 +432,8 @@ test('while grants are enforced, a server that cannot enforce them neither casts
   assert.equal(voteOf(fixture).leader, 2)
 })
 
-function enginePorts({ ports, history }: RoleFixture): EnginePorts {
-  const stores = { log: history, snapshots: history, hardState: history }
+function enginePorts({ ports, ledger }: RoleFixture): EnginePorts {
+  const stores = { log: ledger, snapshots: ledger, hardState: ledger }
   return {
     ...ports,
     ...stores,
@@ -473,7 +473,7 @@ test('a shadow logs what its leader commits, and leaves it at a malformed transa
   leader.send(PacketType.inform, z22, txnOf(z22).bytes.subarray(0, -1))
   assert.ok(leader.isClosed)
   shadow.stop(() => fixture.calls.push('stopped'))
-  assert.deepEqual([fixture.calls, fixture.history.lastZxid], [['termEnded', 'stopped'], z21])
+  assert.deepEqual([fixture.calls, fixture.ledger.lastZxid], [['termEnded', 'stopped'], z21])
 })
 
 test('the followers of createEngine log no malformed proposal', () => {
@@ -482,7 +482,7 @@ test('the followers of createEngine log no malformed proposal', () => {
   world.serve()
   ;(world.leader!.term as LeaderTerm).submit({ zxid: z11, bytes: txnOf(z11).bytes.subarray(0, -1) })
   world.runUntil(() => world.hasReported('LEADER_BROKEN'), 10)
-  assert.equal(world.server(1).history.lastZxid, 0)
+  assert.equal(world.server(1).ledger.lastZxid, 0)
 })
 
 test('an observer changes to the leader only if a master has failed to serve it, and knows of the change', () => {

@@ -21,7 +21,7 @@ test('a promoted observer looks for a leader at once, instead of asking the one 
   for (const id of [1, 2, 3]) {
     const server = world.add(id, active, { reconfigEnabled: true })
     const log = [txnOf(makeZxid(1, 1)), txnOf(proposedAt)]
-    server.history.plant({ ...inEpoch1, log })
+    server.ledger.plant({ ...inEpoch1, log })
     server.lastSeen = membershipOf({ voters: [1, 2], version: proposedAt })
     server.start()
   }

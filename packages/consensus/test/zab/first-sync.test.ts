@@ -48,7 +48,7 @@ test('an emptied voter does not elect a voter that lacks a committed write', () 
   world.run(60_000)
   assert.equal(world.leader, undefined)
   world.serve()
-  assert.ok(world.servers.every(({ history }) => history.lastZxid === zxid))
+  assert.ok(world.servers.every(({ ledger }) => ledger.lastZxid === zxid))
 })
 
 for (const known of [

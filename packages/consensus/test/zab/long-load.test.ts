@@ -31,7 +31,7 @@ for (const [kind, capabilities, expected] of [
   test(`a learner reports its load to ${kind}`, () => {
     const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11), txnOf(z12)] } })
     let progressed: (() => void) | undefined
-    fixture.history.truncate = (_zxid, _done, report?: () => void) => void (progressed = report)
+    fixture.ledger.truncate = (_zxid, _done, report?: () => void) => void (progressed = report)
     const leader = fixture.learn()
     acceptEpoch(fixture, leader, makeZxid(2, 0), capabilities)
     leader.send(PacketType.trunc, z11)

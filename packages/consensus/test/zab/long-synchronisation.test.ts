@@ -76,7 +76,7 @@ describe('a leader', () => {
   test('waits for a voter that waits for a snapshot, and pings it if it is a Quorate server', () => {
     for (const capabilities of [PeerCapability.earlyPings, undefined]) {
       const fixture = leading([1, 2, 3])
-      fixture.history.isImageLate = true
+      fixture.ledger.isImageLate = true
       const leader = fixture.lead()
       const peer = fixture.connect(leader)
       introduce(fixture, peer, { id: 2, ...behind, capabilities })

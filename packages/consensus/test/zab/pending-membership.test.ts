@@ -60,7 +60,7 @@ test('a learner that connects between two reconfigurations does not elect a lead
   world.run(100)
   // Server 2 acknowledges the second membership, and leaves before that arrives. Both are on their way back when it is committed.
   const version = leader.reconfigure({ newMembers: membershipText(3, 4, 5) })
-  world.runUntil(() => second.history.lastZxid === version)
+  world.runUntil(() => second.ledger.lastZxid === version)
   world.hold(3, 2)
   isAckLate = true
   world.runUntil(() => second.term === undefined)

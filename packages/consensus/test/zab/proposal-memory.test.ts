@@ -38,14 +38,14 @@ for (const hasObserverMasters of [false, true])
     world.congested.add(4)
     const observer = world.add(4, membership, options)
     observer.start()
-    world.runUntil(() => observer.history.receiver !== undefined)
+    world.runUntil(() => observer.ledger.receiver !== undefined)
     const { connectionCount } = world
     write(40)
-    assert.equal(observer.history.lastZxid, 0)
+    assert.equal(observer.ledger.lastZxid, 0)
     world.congested.clear()
     for (const { id } of voters) world.release(id, 4)
     world.runUntil(() => observer.term !== undefined)
     assert.equal(world.connectionCount, connectionCount, 'it had to come again')
-    const { applied } = observer.history
-    assert.ok(leader.history.applied.every(({ bytes }, i) => bytesEqual(bytes, applied[i].bytes)))
+    const { applied } = observer.ledger
+    assert.ok(leader.ledger.applied.every(({ bytes }, i) => bytesEqual(bytes, applied[i].bytes)))
   })

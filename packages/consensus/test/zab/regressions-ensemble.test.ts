@@ -21,11 +21,11 @@ test('ZOOKEEPER-2845: memory has what the log has when a server votes and is syn
   world.cut(2, 3)
   world.hold(1, 3)
   const zxid = world.server(3).submit('a')
-  world.runUntil(() => world.server(1).history.durableZxid === zxid)
-  assert.deepEqual(world.server(1).history.appliedZxids, [])
+  world.runUntil(() => world.server(1).ledger.durableZxid === zxid)
+  assert.deepEqual(world.server(1).ledger.appliedZxids, [])
   world.server(3).crash()
   world.runUntil(() => world.server(1).term !== undefined)
-  for (const id of [1, 2]) assert.deepEqual(world.server(id).history.appliedZxids, [zxid])
+  for (const id of [1, 2]) assert.deepEqual(world.server(id).ledger.appliedZxids, [zxid])
 })
 
 test('ZOOKEEPER-4541, 4712: no role begins before the disk is done with the last one', () => {
@@ -44,16 +44,16 @@ test('ZOOKEEPER-4541, 4712: no role begins before the disk is done with the last
   slow.completeNext()
   slow.isDiskHeld = false
   world.runUntil(() => slow.term !== undefined)
-  assert.deepEqual(slow.history.appliedZxids, [z11])
+  assert.deepEqual(slow.ledger.appliedZxids, [z11])
 })
 
 test('ZOOKEEPER-1653, 4269: a server whose history is later than its epoch starts', () => {
   // It refused to, after a crash between the snapshot and the epoch.
   const { world, servers } = ensembleOf([1, 2, 3])
-  const ahead = world.server(1).history
+  const ahead = world.server(1).ledger
   ahead.plant({ ...inEpoch1, acceptedEpoch: 2, log: [txnOf(z11), txnOf(makeZxid(2, 1))] })
   world.serve(servers)
-  for (const server of servers) assert.deepEqual(server.history.appliedZxids, [z11, makeZxid(2, 1)])
+  for (const server of servers) assert.deepEqual(server.ledger.appliedZxids, [z11, makeZxid(2, 1)])
 })
 
 test('ZOOKEEPER-4643: a server with a late epoch and a short history does not truncate what was committed', () => {
@@ -61,8 +61,8 @@ test('ZOOKEEPER-4643: a server with a late epoch and a short history does not tr
   for (let operations = 0; operations < 4; operations++) {
     const { world, servers } = ensembleOf([1, 2, 3])
     for (const id of [2, 3])
-      world.server(id).history.plant({ ...inEpoch1, log: [z11, z12, z13].map(txnOf) })
-    world.server(1).history.plant(diskAt11)
+      world.server(id).ledger.plant({ ...inEpoch1, log: [z11, z12, z13].map(txnOf) })
+    world.server(1).ledger.plant(diskAt11)
     for (const id of [2, 3]) world.server(id).start()
     world.runUntil(() => world.server(3).term !== undefined)
     const late = world.server(1)
@@ -76,8 +76,7 @@ test('ZOOKEEPER-4643: a server with a late epoch and a short history does not tr
     late.isDiskHeld = false
     for (const id of [1, 2]) world.server(id).start()
     world.runUntil(() => [1, 2].every((id) => world.server(id).term !== undefined))
-    for (const id of [1, 2])
-      assert.deepEqual(world.server(id).history.appliedZxids, [z11, z12, z13])
+    for (const id of [1, 2]) assert.deepEqual(world.server(id).ledger.appliedZxids, [z11, z12, z13])
   }
 })
 
@@ -87,23 +86,23 @@ test('ZOOKEEPER-4352, 4925: a learner that is sent a history with a gap asks for
   const [first, second, late] = servers
   const log = [z11, z13].map(txnOf)
   for (const server of [first, second]) {
-    server.history.plant({ ...inEpoch1, log })
+    server.ledger.plant({ ...inEpoch1, log })
     server.start()
   }
   world.runUntil(() => first.term !== undefined && second.term !== undefined)
   late.start()
   world.runUntil(() => late.term !== undefined)
-  assert.deepEqual(late.history.appliedZxids, [z11, z13])
+  assert.deepEqual(late.ledger.appliedZxids, [z11, z13])
 })
 
 test('ZOOKEEPER-4352, 4925: a leader with a gap serves, too, when it needs the learner that was sent the gap', () => {
   // A learner that asks for a snapshot does not count towards a new epoch, so it must ask after the epoch is agreed.
   const { world, servers } = ensembleOf([1, 2, 3])
   const [first, late] = servers
-  first.history.plant({ ...inEpoch1, log: [z11, z13].map(txnOf) })
+  first.ledger.plant({ ...inEpoch1, log: [z11, z13].map(txnOf) })
   for (const server of [first, late]) server.start()
   world.runUntil(() => late.term !== undefined)
-  assert.deepEqual(late.history.appliedZxids, [z11, z13])
+  assert.deepEqual(late.ledger.appliedZxids, [z11, z13])
 })
 
 test('ZOOKEEPER-1277: a counter that is used up begins another epoch, and nothing is lost', () => {
@@ -112,18 +111,18 @@ test('ZOOKEEPER-1277: a counter that is used up begins another epoch, and nothin
   const texts: string[] = []
   while (texts.length < 10) {
     world.runUntilServing(servers)
-    const before = world.server(1).history.applied.length
+    const before = world.server(1).ledger.applied.length
     const text = `${texts.length}`
     world.leader!.submit(text)
     world.run(1_000)
-    if (world.server(1).history.applied.length > before) texts.push(text)
+    if (world.server(1).ledger.applied.length > before) texts.push(text)
   }
-  for (const { history } of servers) {
+  for (const { ledger } of servers) {
     assert.deepEqual(
-      history.applied.map(({ bytes }) => textOf(bytes)),
+      ledger.applied.map(({ bytes }) => textOf(bytes)),
       texts,
     )
-    for (const { zxid } of history.applied) assert.ok(zxid % 2 ** 32 >= 1 && zxid % 2 ** 32 <= 3)
+    for (const { zxid } of ledger.applied) assert.ok(zxid % 2 ** 32 >= 1 && zxid % 2 ** 32 <= 3)
   }
 })
 
@@ -140,21 +139,21 @@ test('a server that alone knows of a proposed membership joins those who do not'
     standaloneEnabled: false,
   })
   const alone = world.server(3)
-  alone.history.plant(diskAt11)
+  alone.ledger.plant(diskAt11)
   alone.lastSeen = membershipOf({ voters: [3, 4, 5], version: z11 })
   for (const id of [1, 2]) world.server(id).start()
   world.runUntil(() => world.leader !== undefined)
   alone.start()
   world.runUntilServing(servers)
   assert.equal(alone.lastSeen.text, world.leader!.committed.text)
-  assert.deepEqual(alone.history.appliedZxids, [])
+  assert.deepEqual(alone.ledger.appliedZxids, [])
 })
 
 test('a membership whose transaction is not in the history does not count', () => {
   // It was proposed, and truncated or lost in a crash; servers that it adds would be waited for.
   const { world, servers } = ensembleOf([1], { reconfigEnabled: true, standaloneEnabled: false })
   const [server] = servers
-  server.history.plant(diskAt11)
+  server.ledger.plant(diskAt11)
   server.lastSeen = membershipOf({ voters: [1, 2, 3], version: z12 })
   server.start()
   world.runUntil(() => server.term !== undefined)
@@ -181,7 +180,7 @@ test('a server that does not know yet that it is to vote brings its round to one
   const { world, servers } = ensembleOf([1], { reconfigEnabled: true, standaloneEnabled: false })
   const added = world.add(2, servers[0].committed, { reconfigEnabled: true })
   const leader = servers[0]
-  leader.history.plant({ ...inEpoch1, log: [txnOf(z11), txnOf(z12)] })
+  leader.ledger.plant({ ...inEpoch1, log: [txnOf(z11), txnOf(z12)] })
   leader.lastSeen = membershipOf({ voters: [1, 2], version: z12 })
   // It has looked for a leader for several rounds when the other one begins its first.
   added.start()

@@ -26,7 +26,7 @@ import { RivalGate } from '../../src/parts/peers/rival-gate.ts'
 import { GrantGate } from '../../src/parts/peers/grant-gate.ts'
 import type { RoleParts } from '../../src/zab/role-parts.ts'
 import { PacketTrace } from '../transcripts/packet-trace.ts'
-import { type MemoryDisk, MemoryHistory } from '../world/memory-history.ts'
+import { type MemoryDisk, MemoryLedger } from '../world/memory-ledger.ts'
 import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
 import { VirtualTime } from '../world/virtual-time.ts'
 import { FakeLink } from '../world/fake-link.ts'
@@ -92,7 +92,7 @@ export class ScriptedPeer extends FakeLink {
 }
 
 export class RoleFixture extends VirtualTime {
-  readonly history: MemoryHistory
+  readonly ledger: MemoryLedger
   readonly memberships: MemoryMemberships
   /** The calls to the host and to the election's transport that have no field of their own. */
   readonly calls: string[] = []
@@ -122,10 +122,10 @@ export class RoleFixture extends VirtualTime {
   constructor(fixture: RoleFixtureOptions = {}) {
     super()
     this.memberships = new MemoryMemberships(membershipOf({ voters: [1, 2, 3], ...fixture }))
-    this.history = new MemoryHistory((what, run) => this.operations.push({ what, run }))
-    this.history.plant(fixture.disk ?? {})
-    const openImage = this.history.openImage.bind(this.history)
-    this.history.openImage = (ready) =>
+    this.ledger = new MemoryLedger((what, run) => this.operations.push({ what, run }))
+    this.ledger.plant(fixture.disk ?? {})
+    const openImage = this.ledger.openImage.bind(this.ledger)
+    this.ledger.openImage = (ready) =>
       openImage((image) => {
         this.images.push('opened')
         const close = (): void => {
@@ -136,10 +136,10 @@ export class RoleFixture extends VirtualTime {
       })
     const options: ZabOptions = { ...zabDefaults, tickTimeMs: 200, serverId: 1, ...fixture.options }
     this.window = new ProposalWindow(options.commitLogCount)
-    this.window.reset(this.history.recent, this.history.lastZxid)
-    this.logSync = new LogSync(this.history, this, () => this.window.lastDelivered)
+    this.window.reset(this.ledger.recent, this.ledger.lastZxid)
+    this.logSync = new LogSync(this.ledger, this, () => this.window.lastDelivered)
     const deliver = (proposal: Proposal): void => {
-      this.history.apply(proposal)
+      this.ledger.apply(proposal)
       this.delivered.push(proposal.zxid)
     }
     const ports = this.#ports(deliver)
@@ -160,7 +160,7 @@ export class RoleFixture extends VirtualTime {
       activated: () => this.calls.push('activated'),
       ports,
       grants: new GrantGate(ports, this.window),
-      rivals: new RivalGate(options, ports, ports.history),
+      rivals: new RivalGate(options, ports, ports.ledger),
     }
   }
 
@@ -200,9 +200,9 @@ export class RoleFixture extends VirtualTime {
     return this
   }
 
-  /** The engine receives a notification: by default, the sender's vote for itself with the engine's own history and round. */
+  /** The engine receives a notification: by default, the sender's vote for itself with the engine's own ledger and round. */
   notify(from: number, fields: Partial<Notification> = {}): void {
-    const { lastZxid: zxid, currentEpoch: peerEpoch } = this.history
+    const { lastZxid: zxid, currentEpoch: peerEpoch } = this.ledger
     const own = { ...this.notifications.at(-1)!, zxid, peerEpoch, capabilities: 0 }
     this.engine.notificationReceived(from, {
       ...own,
@@ -289,7 +289,7 @@ export class RoleFixture extends VirtualTime {
     return {
       clock: this,
       isWellFormed: isWellFormedTxn,
-      history: this.history,
+      ledger: this.ledger,
       memberships: this.memberships,
       election: {
         hasDelivered: true,
@@ -352,7 +352,7 @@ export function acceptEpoch(
   fixture.completeAll()
 }
 
-/** Plays a leader whose history ends at 1:1 like the learner's, from the accepted epoch 2 until the learner serves. */
+/** Plays a leader whose ledger ends at 1:1 like the learner's, from the accepted epoch 2 until the learner serves. */
 export function serveLearner(fixture: RoleFixture, leader: ScriptedPeer): void {
   leader.send(PacketType.diff, z11)
   leader.send(PacketType.newLeader, z20)
@@ -376,7 +376,7 @@ export function servingLearner(
   return { fixture, leader }
 }
 
-/** The stream of a SNAP with these transactions, in the format of `MemoryHistory`. */
+/** The stream of a SNAP with these transactions, in the format of `MemoryLedger`. */
 export function snapshotOf(zxids: readonly Zxid[]): Uint8Array {
   const writer = new JuteWriter(64)
   writer.writeInt(zxids.length)

@@ -15,7 +15,7 @@ function ensembleOf(logLengths: readonly number[], tickTimeMs = 200) {
   const servers = logLengths.map((length, at) => {
     const server = world.add(at + 1, membership, { tickTimeMs })
     const log = Array.from({ length }, (_, counter) => txnOf(makeZxid(1, counter + 1)))
-    server.history.plant({ ...inEpoch1, log })
+    server.ledger.plant({ ...inEpoch1, log })
     return server
   })
   return { world, servers }
@@ -44,7 +44,7 @@ for (const failure of failures) {
     world.brokenQuorumPorts.set(3, failure)
     world.serve(running, 6_000)
     assert.equal(world.leader?.id, 1)
-    for (const { history } of running) assert.equal(history.lastZxid, makeZxid(1, 3))
+    for (const { ledger } of running) assert.equal(ledger.lastZxid, makeZxid(1, 3))
   })
 
   test(`the only reachable server of five leads when the port of every other ${failure}`, () => {
@@ -53,7 +53,7 @@ for (const failure of failures) {
     world.serve(servers, 20_000)
     assert.equal(world.leader?.id, 1)
     // A majority had 1:3, so it may have been committed.
-    assert.ok(world.leader.history.lastZxid >= makeZxid(1, 3))
+    assert.ok(world.leader.ledger.lastZxid >= makeZxid(1, 3))
   })
 }
 
@@ -74,7 +74,7 @@ test('an ensemble in which no quorum port works recovers when one is repaired', 
     world.run(30_000)
     world.brokenQuorumPorts.delete(repairedId)
     world.runUntilServing(servers, 6_000)
-    assert.equal(world.leader?.history.currentEpoch, 2)
+    assert.equal(world.leader?.ledger.currentEpoch, 2)
   }
 })
 

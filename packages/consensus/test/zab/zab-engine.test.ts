@@ -13,7 +13,7 @@ function ensemble(world: MemoryEnsemble, ids: readonly number[]): MemoryServer[]
 }
 
 function textsOf(server: MemoryServer): string[] {
-  return server.history.applied.map(({ bytes }) => textOf(bytes))
+  return server.ledger.applied.map(({ bytes }) => textOf(bytes))
 }
 
 test('three servers elect a leader, and all of them deliver what it proposes', () => {

@@ -1,8 +1,8 @@
 /**
- * The engine's files for a replica that continues with the intact part of its history.
+ * The engine's files for a replica that continues with the intact part of its ledger.
  *
  * 1. The promised epoch is the highest that any file shows, so that no epoch is used twice.
- * 2. Zab's currentEpoch and the accepted Paxos ballot rank a history before its zxid does. After a loss they are at most the epoch of the
+ * 2. Zab's currentEpoch and the accepted Paxos ballot rank a ledger before its zxid does. After a loss they are at most the epoch of the
  *    last kept transaction, so that every peer with more data wins an election.
  */
 import { randomBytes } from 'node:crypto'
@@ -41,7 +41,7 @@ export interface Replica extends Directories {
     | undefined
 }
 
-export interface KeptHistory {
+export interface KeptLedger {
   readonly lastZxid: Zxid
   readonly highestZxid: Zxid
   readonly mayHaveLost: boolean
@@ -86,7 +86,7 @@ export function findEngine(disk: Disk, replica: Replica, highestZxid: Zxid): Fou
 }
 
 /** The epoch for `acceptedLoss.json`. It is above every epoch that the files show, and not below that of an earlier choice. */
-export function chosenEpochOf(disk: Disk, replica: Replica, { highestZxid }: KeptHistory): number {
+export function chosenEpochOf(disk: Disk, replica: Replica, { highestZxid }: KeptLedger): number {
   const { epoch, mark } = findEngine(disk, replica, highestZxid)
   const earlier = readAcceptedLoss(disk, versionDirectory(replica.dataDir))
   return Math.max(epoch + 1, earlier, mark?.chosenEpoch ?? 0)
@@ -99,7 +99,7 @@ export function chosenEpochOf(disk: Disk, replica: Replica, { highestZxid }: Kep
 export function engineChanges(
   disk: Disk,
   replica: Replica,
-  kept: KeptHistory,
+  kept: KeptLedger,
 ): readonly EngineFile[] {
   const files = new ReplicaFiles(disk, replica)
   const textOf = (name: string): string => unlessDamaged(() => files.read(name)) ?? ''
@@ -127,7 +127,7 @@ function zabFiles(
     epoch,
   }: { current: number | undefined; accepted: number | undefined; epoch: number },
   mark: DurableMark | undefined,
-  { lastZxid, mayHaveLost }: KeptHistory,
+  { lastZxid, mayHaveLost }: KeptLedger,
 ): readonly EngineFile[] {
   const marked = mark?.currentEpoch ?? 0
   const isPlausible = marked <= current && current <= accepted
@@ -141,7 +141,7 @@ function zabFiles(
 function hardState(
   replica: Replica,
   { engine, epoch, state }: Pick<HardState, 'engine' | 'epoch'> & { state: HardState | undefined },
-  { lastZxid, mayHaveLost }: KeptHistory,
+  { lastZxid, mayHaveLost }: KeptLedger,
 ): HardState {
   const isFounding = state?.standing === 'founding'
   const ballot = state?.acceptedEpoch ?? Infinity

@@ -1,11 +1,11 @@
-/** The longest beginning of a history that has no gap: the newest readable tree, and the log after it up to the first damage. */
+/** The longest beginning of a ledger that has no gap: the newest readable tree, and the log after it up to the first damage. */
 import type { Disk } from '@quorate/log/disk/disk'
 import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
 import { type LogPlace, LogPlaces } from '@quorate/log/txn-log/log-places'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { markedZxidsIn } from '@quorate/server/storage/stopped-verdict'
-import { foldersOf } from '../history/history-files.ts'
+import { foldersOf } from '../history/ledger-files.ts'
 import { logAfter, type LoggedTransaction, writeLogFile } from '../history/log-file.ts'
 import {
   type Base,

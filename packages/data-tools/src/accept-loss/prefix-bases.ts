@@ -1,4 +1,4 @@
-/** The trees from which the intact part of a damaged history can start. */
+/** The trees from which the intact part of a damaged ledger can start. */
 import {
   listLogs,
   listSnapshots,
@@ -23,7 +23,7 @@ import type { KeyValueView } from '@quorate/tree/stored/ports/key-value-store'
 import { readStoredTree } from '@quorate/tree/stored/read-stored-tree'
 import { Tree } from '@quorate/tree/tree'
 import { backupPorts, readOnlyStores } from '../files/checkpoint-source.ts'
-import { copySnapshot, saveAsSnapshot } from '../history/history-files.ts'
+import { copySnapshot, saveAsSnapshot } from '../history/ledger-files.ts'
 import { logAfter } from '../history/log-file.ts'
 import { MembershipTrace } from '../history/membership-trace.ts'
 
@@ -43,7 +43,7 @@ export function* basesOf(disk: Disk, places: Directories): Generator<Base> {
   for (const snapshot of snapshots) {
     const base = unlessDamaged(() => snapshotBase(disk, snapshot))
     if (base === undefined) continue
-    // A store beside a real snapshot may be left over from a history that was replaced.
+    // A store beside a real snapshot may be left over from a ledger that was replaced.
     const isCheckpoint = markerFormat(disk, snapshot) !== undefined
     if (store !== undefined && isCheckpoint && store.zxid > base.zxid) yield store
     store = undefined

@@ -13,7 +13,7 @@ import { writeAcceptedLoss } from '@quorate/log/damage/accepted-loss'
 import { durableMarkName } from '@quorate/log/damage/durable-mark'
 import { readRepairNote, repairNoteName, writeRepairNote } from '@quorate/log/damage/repair-note'
 import { damagedName, repairCountOf } from '@quorate/log/damage/set-aside'
-import { historyEntries, moveAside } from '@quorate/log/directory/history-aside'
+import { ledgerEntries, moveAside } from '@quorate/log/directory/ledger-aside'
 import type { ListedFile } from '@quorate/log/directory/inventory'
 import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
 import { isForUndo } from '@quorate/log/directory/undo-files'
@@ -26,19 +26,19 @@ import { misplacedLogOf } from '@quorate/server/storage/misplaced-log'
 import type { Change } from '../commit/commit.ts'
 import { ReplicaFiles } from '../commit/replica-files.ts'
 import {
-  clearHistory,
+  clearLedger,
   copyFile,
-  type HistoryFiles,
-  installHistory,
-  settleHistory,
-  verifiedHistory,
-} from '../history/history-files.ts'
-import { surveyTransactions } from '../history/history-survey.ts'
+  type LedgerFiles,
+  installLedger,
+  settleLedger,
+  verifiedLedger,
+} from '../history/ledger-files.ts'
+import { surveyTransactions } from '../history/ledger-survey.ts'
 import {
   chosenEpochOf,
   engineChanges,
   type EngineFile,
-  type KeptHistory,
+  type KeptLedger,
   type Replica,
 } from './engine-state.ts'
 import { type IntactPrefix, intactPrefixOf } from './intact-prefix.ts'
@@ -54,7 +54,7 @@ export class ReplicaLoss implements Change {
   readonly replica: Replica
   /** Why the snapshots and logs are replaced. Undefined if they stay. */
   readonly problem: string | undefined
-  readonly kept: KeptHistory
+  readonly kept: KeptLedger
   readonly engineFiles: readonly EngineFile[]
   /** Whether a Raft or Paxos replica was still waiting for a leader's data, and gets its vote without it. */
   readonly isJoining: boolean
@@ -67,7 +67,7 @@ export class ReplicaLoss implements Change {
   readonly #staging: Directories
   /** Undefined if there is nothing to stage. */
   readonly #prefix: IntactPrefix | undefined
-  #staged: HistoryFiles | undefined
+  #staged: LedgerFiles | undefined
 
   /** Only reads. */
   constructor(disk: Disk, replica: Replica) {
@@ -114,11 +114,11 @@ export class ReplicaLoss implements Change {
   stage(): void {
     if (this.problem === undefined) return
     if (this.#prefix !== undefined) {
-      clearHistory(this.#disk, this.#staging)
+      clearLedger(this.#disk, this.#staging)
       this.#prefix.save(versionDirectory(this.#staging.dataDir))
-      settleHistory(this.#disk, this.#staging)
+      settleLedger(this.#disk, this.#staging)
     }
-    const staged = verifiedHistory(this.#disk, this.#staging, this.kept.lastZxid)
+    const staged = verifiedLedger(this.#disk, this.#staging, this.kept.lastZxid)
     if (typeof staged === 'string') throw new Error(`the copy is not usable: ${staged}`)
     this.#staged = staged
   }
@@ -136,7 +136,7 @@ export class ReplicaLoss implements Change {
     writeAcceptedLoss(this.#disk, this.#files.directory, epoch, rethrow)
   }
 
-  /** The engine's files go first, while the old history still shows its epochs. */
+  /** The engine's files go first, while the old ledger still shows its epochs. */
   install(): void {
     const disk = this.#disk
     const files = this.#files
@@ -150,8 +150,8 @@ export class ReplicaLoss implements Change {
     const logDirectory = versionDirectory(this.replica.dataLogDir)
     disk.makeDirectory(logDirectory)
     if (this.#staged !== undefined) {
-      this.#setHistoryAside()
-      installHistory(disk, this.#staged, this.replica)
+      this.#setLedgerAside()
+      installLedger(disk, this.#staged, this.replica)
     }
     // Without a mark, only the marker shows the next start that a snapshot needs no log.
     if (this.#staged !== undefined || listLogs(disk, logDirectory).length === 0)
@@ -163,13 +163,13 @@ export class ReplicaLoss implements Change {
   }
 
   /** The repair note stays until the release. An export or `undo-1` stays unless it has transactions that are given up. */
-  #setHistoryAside(): void {
+  #setLedgerAside(): void {
     const stays = (file: ListedFile): boolean => {
       if (file.kind !== 'export' && !isForUndo(file)) return file.kind === 'evidence'
       return (file.lastZxid === Infinity ? file.zxid : file.lastZxid) <= this.kept.lastZxid
     }
     this.#files.write(damagedName(this.number), '')
-    for (const entries of historyEntries(this.#disk, this.replica, stays))
+    for (const entries of ledgerEntries(this.#disk, this.replica, stays))
       moveAside(this.#disk, entries, entries.from, (name) => damagedName(this.number, name))
   }
 }

@@ -14,7 +14,7 @@ export interface Change {
   block?(): void
   /** Stores what a repeated command needs to know once the old state is gone. */
   record?(): void
-  /** Replaces the history and the engine's state. */
+  /** Replaces the ledger and the engine's state. */
   install?(): void
   /** Updates the configuration files. */
   configure?(): void

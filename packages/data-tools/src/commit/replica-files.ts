@@ -8,7 +8,7 @@ import type { Disk } from '@quorate/log/disk/disk'
 import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
 import { groupsDirectory, partitionMarkerName } from '@quorate/log/disk/partition-marker'
 import { rethrow } from '@quorate/log/disk/steps'
-import { type Entries, historyEntries, moveAside } from '@quorate/log/directory/history-aside'
+import { type Entries, ledgerEntries, moveAside } from '@quorate/log/directory/ledger-aside'
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import {
   formatHardState,
@@ -58,8 +58,8 @@ export class ReplicaFiles {
     this.#disk.syncNames(this.directory, rethrow)
   }
 
-  moveHistoryAside(epoch: number): void {
-    for (const entries of historyEntries(this.#disk, this.places)) this.moveAside(epoch, entries)
+  moveLedgerAside(epoch: number): void {
+    for (const entries of ledgerEntries(this.#disk, this.places)) this.moveAside(epoch, entries)
   }
 
   /** Moves the server's data groups, and the files that mark it as partitioned. */
@@ -80,7 +80,7 @@ export class ReplicaFiles {
     moveAside(this.#disk, entries, `${versionDirectory(entries.root)}/${replacedFolderName(epoch)}`)
   }
 
-  /** Without this, the first start with another history would warn that the old log is missing. */
+  /** Without this, the first start with another ledger would warn that the old log is missing. */
   resetLogMarker(): void {
     const { dataDir, dataLogDir } = this.places
     writeText(this.#disk, logMarkerPath(dataDir), logMarkerText(dataLogDir, null, dataDir))

@@ -22,12 +22,12 @@ export interface Roster {
   readonly observers: readonly number[]
 }
 
-/** The history of one replica. */
-export interface HistoryReport {
+/** The ledger of one replica. */
+export interface LedgerReport {
   /** The consensus engine that wrote it. Null if there is no data. */
   readonly from: ConsensusName | null
   readonly clusterId: string | null
-  /** Histories are ranked by this epoch, then by `lastZxid`. */
+  /** Ledgers are ranked by this epoch, then by `lastZxid`. */
   readonly historyEpoch: number
   /** The highest epoch that the replica has stored anywhere. */
   readonly highestEpoch: number
@@ -39,7 +39,7 @@ export interface HistoryReport {
 }
 
 /** A server's state when the conversion blocked it from starting. The report never changes afterwards. */
-export interface ServerReport extends Roster, HistoryReport {
+export interface ServerReport extends Roster, LedgerReport {
   readonly format: 1 | 2
   readonly serverId: number
   /** Random, so that each conversion gives another consensus ID. */
@@ -52,23 +52,23 @@ export interface ServerReport extends Roster, HistoryReport {
 
 export interface PartitionReport {
   readonly patterns: readonly string[]
-  /** As in the root group's history; null until its first leader has partitioned the tree. */
+  /** As in the root group's ledger; null until its first leader has partitioned the tree. */
   readonly layoutId: number | null
-  /** The data groups that have had a leader, according to that history. */
+  /** The data groups that have had a leader, according to that ledger. */
   readonly foundedGroups: readonly number[]
   readonly replicas: readonly ReplicaReport[]
 }
 
 /** A server's replica of a data group. */
-export interface ReplicaReport extends HistoryReport {
+export interface ReplicaReport extends LedgerReport {
   readonly group: number
   readonly layoutId: number
-  /** The text of the last membership in its history, committed or not. */
+  /** The text of the last membership in its ledger, committed or not. */
   readonly membership: string
 }
 
-/** The history that all replicas of one group get. */
-export interface HistoryDecision {
+/** The ledger that all replicas of one group get. */
+export interface LedgerDecision {
   readonly sourceId: number
   readonly lastZxid: Zxid
   readonly epoch: number
@@ -76,7 +76,7 @@ export interface HistoryDecision {
 }
 
 /** The outcome of a conversion. It depends only on the reports, so every machine computes the same one. */
-export interface Decision extends HistoryDecision {
+export interface Decision extends LedgerDecision {
   readonly partitions?: PartitionDecision | undefined
 }
 
@@ -87,7 +87,7 @@ export interface PartitionDecision {
   readonly groups: readonly GroupDecision[]
 }
 
-export interface GroupDecision extends HistoryDecision {
+export interface GroupDecision extends LedgerDecision {
   readonly group: number
   /** The text of the membership. Only its members keep or get a replica. */
   readonly membership: string
@@ -96,8 +96,8 @@ export interface GroupDecision extends HistoryDecision {
 /**
  * - `frozen`: the server cannot start, and its data is unchanged.
  * - `decided`: the conversion can no longer be aborted.
- * - `cleared`: a history that differs from the chosen one has been moved aside.
- * - `installed`: the server has the chosen history and the new engine's state.
+ * - `cleared`: a ledger that differs from the chosen one has been moved aside.
+ * - `installed`: the server has the chosen ledger and the new engine's state.
  */
 export const phases = ['frozen', 'decided', 'cleared', 'installed'] as const
 
@@ -158,7 +158,7 @@ function hasShape<T>(value: unknown, fields: Readonly<Record<keyof T, Check>>): 
   return shape(fields)(value)
 }
 
-const historyShape: Readonly<Record<keyof HistoryReport, Check>> = {
+const ledgerShape: Readonly<Record<keyof LedgerReport, Check>> = {
   from: orNull(isEngine),
   clusterId: orNull(isId),
   historyEpoch: isCount,
@@ -170,7 +170,7 @@ const historyShape: Readonly<Record<keyof HistoryReport, Check>> = {
 
 function isReport(value: unknown): value is ServerReport {
   return hasShape<ServerReport>(value, {
-    ...historyShape,
+    ...ledgerShape,
     format: isFormat,
     serverId: isCount,
     token: isId,
@@ -183,7 +183,7 @@ function isReport(value: unknown): value is ServerReport {
 }
 
 function isPartitionReport(value: unknown): boolean {
-  const fields = { ...historyShape, group: isCount, layoutId: isCount, membership: isMembership }
+  const fields = { ...ledgerShape, group: isCount, layoutId: isCount, membership: isMembership }
   return hasShape<PartitionReport>(value, {
     patterns: listOf(isText),
     layoutId: orNull(isCount),

@@ -1,7 +1,7 @@
 /**
  * Decides the outcome of a conversion from the servers' reports. Reads and writes nothing.
  *
- * 1. The servers that take part include a quorum of intact voters, or all voters, so the best history has every acknowledged write.
+ * 1. The servers that take part include a quorum of intact voters, or all voters, so the best ledger has every acknowledged write.
  * 2. All reports name the same participants, and no decision is made without all of them, so there is only one decision.
  */
 import { createHash } from 'node:crypto'
@@ -9,7 +9,7 @@ import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import { labelsIn } from '@quorate/consensus/quorum/server-label'
-import type { HistoryDecision, HistoryReport, Roster, ServerReport } from './conversion-files.ts'
+import type { LedgerDecision, LedgerReport, Roster, ServerReport } from './conversion-files.ts'
 import { contradiction, ConvertError } from './convert-error.ts'
 
 /** The exclusive upper bound of an epoch. */
@@ -40,20 +40,20 @@ export function participantsOf({ voters, observers, without }: ServerReport): re
   return [...voters, ...observers].filter((id) => !without.includes(id)).toSorted((a, b) => a - b)
 }
 
-/** For sorting: the best history first. */
-export function byHistory(a: HistoryReport, b: HistoryReport): number {
+/** For sorting: the best ledger first. */
+export function byLedger(a: LedgerReport, b: LedgerReport): number {
   return b.historyEpoch - a.historyEpoch || b.lastZxid - a.lastZxid
 }
 
-/** Whether a replica of a data group has the chosen history. One without data may lack even the first snapshot. */
+/** Whether a replica of a data group has the chosen ledger. One without data may lack even the first snapshot. */
 export function holds(
-  replica: HistoryReport | undefined,
-  { lastZxid }: Pick<HistoryDecision, 'lastZxid'>,
+  replica: LedgerReport | undefined,
+  { lastZxid }: Pick<LedgerDecision, 'lastZxid'>,
 ): boolean {
   return replica !== undefined && replica.from !== null && replica.lastZxid === lastZxid
 }
 
-type ServerHistory = HistoryReport & Pick<ServerReport, 'serverId' | 'token'>
+type ServerLedger = LedgerReport & Pick<ServerReport, 'serverId' | 'token'>
 
 /**
  * Checks the reports that are known so far.
@@ -68,7 +68,7 @@ export function checkReports(reports: readonly ServerReport[]): readonly number[
     (report) => `has the ${rosterText(report)}`,
     'Abort any conversion, and run the ensemble until all servers have the same configuration.',
   )
-  checkHistories(reports)
+  checkLedgers(reports)
   const first = reports[0]!
   const stranger = first.without.find((id) => ![...first.voters, ...first.observers].includes(id))
   if (stranger !== undefined)
@@ -90,7 +90,7 @@ export function checkReports(reports: readonly ServerReport[]): readonly number[
  * @param where names the group in a message
  * @throws ConvertError CONVERT_CONTRADICTION
  */
-export function checkHistories(reports: readonly ServerHistory[], where = ''): void {
+export function checkLedgers(reports: readonly ServerLedger[], where = ''): void {
   const foreign = 'Check its dataDir, or leave it out with --without.'
   checkSame(reports, ({ from }) => from && `has data of the ${from} engine${where}`, foreign)
   checkSame(
@@ -98,7 +98,7 @@ export function checkHistories(reports: readonly ServerHistory[], where = ''): v
     ({ clusterId }) => clusterId && `has consensus ID ${clusterId}${where}`,
     foreign,
   )
-  // Zab has no consensus ID, and servers with equal zxids are assumed to have equal histories.
+  // Zab has no consensus ID, and servers with equal zxids are assumed to have equal ledgers.
   for (const [zxid, group] of Map.groupBy(reports, ({ lastZxid }) => lastZxid))
     checkSame(
       group,
@@ -117,7 +117,7 @@ function withoutText({ without }: ServerReport): string {
 }
 
 /** @param describe returns null for a report that is not to be compared */
-function checkSame<Report extends ServerHistory>(
+function checkSame<Report extends ServerLedger>(
   reports: readonly Report[],
   describe: (report: Report) => string | null,
   remedy: string,
@@ -145,12 +145,12 @@ function checkQuorum(reports: readonly ServerReport[]): void {
 }
 
 /**
- * @param reports of all replicas of one group, accepted by {@link checkHistories}
+ * @param reports of all replicas of one group, accepted by {@link checkLedgers}
  * @param salt gives each group its own consensus ID
  */
-export function decideHistory(reports: readonly ServerHistory[], salt = ''): HistoryDecision {
+export function decideLedger(reports: readonly ServerLedger[], salt = ''): LedgerDecision {
   const byId = reports.toSorted((a, b) => a.serverId - b.serverId)
-  const { serverId: sourceId, lastZxid } = byId.toSorted(byHistory)[0]!
+  const { serverId: sourceId, lastZxid } = byId.toSorted(byLedger)[0]!
   const epoch = Math.max(...reports.map(({ highestEpoch }) => highestEpoch)) + 1
   // The first leader needs the next epoch.
   if (epoch + 1 >= epochLimit)

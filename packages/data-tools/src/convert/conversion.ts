@@ -3,18 +3,18 @@
  *
  * 1. A report is published only after its server is frozen, so no write is acknowledged by a server after it has reported.
  * 2. Nothing that an abort cannot undo happens before all participants have reported.
- * 3. No local server is released before all are installed, so the chosen history does not change while it is copied.
+ * 3. No local server is released before all are installed, so the chosen ledger does not change while it is copied.
  */
 import type { Disk } from '@quorate/log/disk/disk'
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import { type Change, commit } from '../commit/commit.ts'
-import { type HistoryFiles, placesOfGroup, verifiedHistory } from '../history/history-files.ts'
-import type { Decision, HistoryDecision, ServerReport } from './conversion-files.ts'
+import { type LedgerFiles, placesOfGroup, verifiedLedger } from '../history/ledger-files.ts'
+import type { Decision, LedgerDecision, ServerReport } from './conversion-files.ts'
 import {
-  byHistory,
+  byLedger,
   checkReports,
   type ConversionRequest,
-  decideHistory,
+  decideLedger,
   holds,
   participantsOf,
   serversText,
@@ -31,7 +31,7 @@ export interface EngineSettings {
 }
 
 export interface ConversionPlan {
-  /** Best history first. Empty if the servers already use the engine. */
+  /** Best ledger first. Empty if the servers already use the engine. */
   readonly reports: readonly ServerReport[]
   /** The participants that have not reported. */
   readonly missing: readonly number[]
@@ -47,7 +47,7 @@ export class Conversion {
   readonly #exchange: Exchange | undefined
   /** The reports of the local servers that the conversion has not blocked from starting yet. */
   readonly #newReports = new Map<LocalServer, ServerReport>()
-  readonly #sourceByGroup = new Map<number, HistoryFiles>()
+  readonly #sourceByGroup = new Map<number, LedgerFiles>()
 
   /**
    * Reads and checks everything, and changes nothing.
@@ -83,7 +83,7 @@ export class Conversion {
         : storedClusterId(consensus, decision)
     const converting = servers.map((server) => ({
       record: () => server.accept(decision!),
-      install: () => server.install((group, chosen) => this.#chosenHistory(group, chosen)),
+      install: () => server.install((group, chosen) => this.#chosenLedger(group, chosen)),
       release: () => server.release(),
     }))
     commit([...freezing, ...converting, { configure: () => configure({ consensus, clusterId }) }])
@@ -113,7 +113,7 @@ export class Conversion {
     this.#checkNotStale(local, published)
     const remote = published.filter((one) => local.every(({ token }) => token !== one.token))
     const reports = [...local, ...remote].toSorted(
-      (a, b) => byHistory(a, b) || a.serverId - b.serverId,
+      (a, b) => byLedger(a, b) || a.serverId - b.serverId,
     )
     const missing = checkReports(reports)
     const present = decided ? this.servers : [...this.#held, ...this.#newReports.keys()]
@@ -174,7 +174,7 @@ export class Conversion {
     )
   }
 
-  #chosenHistory(group: number, chosen: HistoryDecision): HistoryFiles {
+  #chosenLedger(group: number, chosen: LedgerDecision): LedgerFiles {
     const known = this.#sourceByGroup.get(group)
     if (known !== undefined) return known
     const { lastZxid, sourceId } = chosen
@@ -185,10 +185,10 @@ export class Conversion {
         ? reports.filter((report) => report.lastZxid === lastZxid)
         : replicasOf(reports, group).filter((replica) => holds(replica, chosen))
     const local = this.#held.filter(({ id }) => holders.some(({ serverId }) => serverId === id))
-    const published = holders.flatMap(({ serverId }) => exchange?.historyOf(serverId) ?? [])
+    const published = holders.flatMap(({ serverId }) => exchange?.ledgerOf(serverId) ?? [])
     const problems: string[] = []
     for (const places of [...local.map(({ configured }) => configured), ...published]) {
-      const files = verifiedHistory(this.#disk, placesOfGroup(places, group), lastZxid)
+      const files = verifiedLedger(this.#disk, placesOfGroup(places, group), lastZxid)
       if (typeof files === 'string') problems.push(files)
       // The empty history of a group is a snapshot, and a directory without one is not a copy of it.
       else if (group === 0 || files.snapshots.length > 0) {
@@ -206,7 +206,7 @@ export class Conversion {
 
 /** @param reports of all participants, accepted by `checkReports` */
 function decide(reports: readonly ServerReport[]): Decision {
-  const root = decideHistory(reports)
+  const root = decideLedger(reports)
   const source = reports.find(({ serverId }) => serverId === root.sourceId)!
   return { ...root, partitions: decideGroups(reports, source) }
 }

@@ -2,17 +2,17 @@
  * The directory through which the machines of an ensemble learn about each other. It is shared, or copied from machine to machine.
  *
  *     server-<id>.json          the report of a frozen server
- *     server-<id>/version-2/    its history, unless an equal or better one was there first
- *     server-<id>/groups/<n>/   likewise, its history of a data group
+ *     server-<id>/version-2/    its ledger, unless an equal or better one was there first
+ *     server-<id>/groups/<n>/   likewise, its ledger of a data group
  *
- * Each server writes only its own files, and its history before its report. Copies from different machines can therefore be merged.
+ * Each server writes only its own files, and its ledger before its report. Copies from different machines can therefore be merged.
  */
 import type { Disk } from '@quorate/log/disk/disk'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { writeJson } from '../commit/replica-files.ts'
-import { copyHistory, placesOfGroup, verifiedHistory } from '../history/history-files.ts'
-import { type HistoryReport, readReport, type ServerReport } from './conversion-files.ts'
-import { byHistory } from './conversion-plan.ts'
+import { copyLedger, placesOfGroup, verifiedLedger } from '../history/ledger-files.ts'
+import { type LedgerReport, readReport, type ServerReport } from './conversion-files.ts'
+import { byLedger } from './conversion-plan.ts'
 import { ConvertError } from './convert-error.ts'
 import { replicasOf } from './group-plan.ts'
 
@@ -41,21 +41,21 @@ export class Exchange {
       })
   }
 
-  historyOf(serverId: number): Directories {
+  ledgerOf(serverId: number): Directories {
     const directory = `${this.path}/server-${serverId}`
     return { dataDir: directory, dataLogDir: directory }
   }
 
-  /** Writes a server's history and report to the exchange directory. The server must already be blocked from starting. */
+  /** Writes a server's ledger and report to the exchange directory. The server must already be blocked from starting. */
   publish(report: ServerReport, places: Directories): void {
     const { serverId, lastZxid } = report
     const known = this.reports()
     if (known.some((other) => other.serverId === serverId)) return
-    const offer = (own: HistoryReport, others: readonly HistoryReport[], group: number): void => {
-      if (!others.every((other) => byHistory(own, other) < 0)) return
-      const files = verifiedHistory(this.#disk, placesOfGroup(places, group), own.lastZxid)
+    const offer = (own: LedgerReport, others: readonly LedgerReport[], group: number): void => {
+      if (!others.every((other) => byLedger(own, other) < 0)) return
+      const files = verifiedLedger(this.#disk, placesOfGroup(places, group), own.lastZxid)
       if (typeof files === 'string') throw new Error(files)
-      copyHistory(this.#disk, files, placesOfGroup(this.historyOf(serverId), group))
+      copyLedger(this.#disk, files, placesOfGroup(this.ledgerOf(serverId), group))
     }
     if (lastZxid > 0) offer(report, known, 0)
     for (const replica of report.partitions?.replicas ?? [])

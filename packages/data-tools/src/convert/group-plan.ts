@@ -1,23 +1,23 @@
 /**
  * Decides the outcome of a conversion for the data groups of a partitioned ensemble. Reads and writes nothing.
  *
- * 1. A group gets the last membership in its best history, so no reconfiguration remains in progress.
+ * 1. A group gets the last membership in its best ledger, so no reconfiguration remains in progress.
  * 2. A majority of the voters in that membership have reported intact replicas. Consecutive memberships differ by one voter, so the
- *    history has every acknowledged write, and no later membership has been committed.
+ *    ledger has every acknowledged write, and no later membership has been committed.
  */
 import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import type { GroupDecision, PartitionDecision, ServerReport } from './conversion-files.ts'
-import { byHistory, checkHistories, decideHistory, holds, serversText } from './conversion-plan.ts'
+import { byLedger, checkLedgers, decideLedger, holds, serversText } from './conversion-plan.ts'
 import { contradiction, ConvertError } from './convert-error.ts'
 
 type Replica = NonNullable<ServerReport['partitions']>['replicas'][number] &
   Pick<ServerReport, 'serverId' | 'token'>
 
-/** The reported replicas of a data group, best history first. */
+/** The reported replicas of a data group, best ledger first. */
 export function replicasOf(reports: readonly ServerReport[], group: number): readonly Replica[] {
   return allReplicas(reports)
     .filter((replica) => replica.group === group)
-    .toSorted((a, b) => byHistory(a, b) || a.serverId - b.serverId)
+    .toSorted((a, b) => byLedger(a, b) || a.serverId - b.serverId)
 }
 
 function allReplicas(reports: readonly ServerReport[]): readonly Replica[] {
@@ -27,8 +27,8 @@ function allReplicas(reports: readonly ServerReport[]): readonly Replica[] {
 }
 
 /**
- * @param source the server with the chosen history of the root group
- * @returns undefined if that history is not partitioned
+ * @param source the server with the chosen ledger of the root group
+ * @returns undefined if that ledger is not partitioned
  * @throws ConvertError CONVERT_CONTRADICTION, CONVERT_MEMBERS_MISSING
  */
 export function decideGroups(
@@ -57,7 +57,7 @@ function decideGroup(
   mayHoldUnits: boolean,
 ): GroupDecision {
   const replicas = replicasOf(reports, group)
-  checkHistories(replicas, ` in group ${group}`)
+  checkLedgers(replicas, ` in group ${group}`)
   const [best] = replicas
   if (best === undefined) throw tooFew(`No server that takes part has a replica of group ${group}`)
   const [membership] = replicas
@@ -72,7 +72,7 @@ function decideGroup(
     throw tooFew(
       `Group ${group} has ${voterIds.length} voters, and the data of ${serversText(lacking)} is missing`,
     )
-  return { group, ...decideHistory(replicas, `/${group}`), membership: membership!.text }
+  return { group, ...decideLedger(replicas, `/${group}`), membership: membership!.text }
 }
 
 function tooFew(problem: string): ConvertError {

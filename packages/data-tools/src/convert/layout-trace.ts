@@ -1,4 +1,4 @@
-/** Finds, besides the membership, the layout and the data groups in a root group's history. No tree is built. */
+/** Finds, besides the membership, the layout and the data groups in a root group's ledger. No tree is built. */
 import type { GroupRecord, Layout } from '@quorate/partition/model/records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { decode } from '@quorate/protocol/jute/codec'

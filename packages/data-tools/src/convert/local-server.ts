@@ -27,18 +27,18 @@ import { type DirectoryTree, GroupDirectories } from '@quorate/server/storage/gr
 import { checkRecoveryFinished } from '@quorate/server/storage/partition-check'
 import { ReplicaFiles, writeJson } from '../commit/replica-files.ts'
 import {
-  copyHistory,
-  type HistoryFiles,
+  copyLedger,
+  type LedgerFiles,
   placesOfGroup,
-  settleHistory,
-} from '../history/history-files.ts'
+  settleLedger,
+} from '../history/ledger-files.ts'
 import type { StoppedServer } from '../servers/stopped-servers.ts'
 import type { Memberships } from '../servers/stored-config.ts'
 import {
   type ConversionRecord,
   type Decision,
   type GroupDecision,
-  type HistoryDecision,
+  type LedgerDecision,
   type PartitionDecision,
   type PartitionReport,
   readRecord,
@@ -107,7 +107,7 @@ export class LocalServer {
     return hardState?.standing === 'member' ? hardState.clusterId : undefined
   }
 
-  /** Reads the server's whole history. Valid only while no conversion is in progress. */
+  /** Reads the server's whole ledger. Valid only while no conversion is in progress. */
   survey({ to, without }: ConversionRequest): ServerReport {
     const { configured } = this
     const marker = this.#reading(() => readPartitionMarker(this.#disk, configured.dataDir))
@@ -153,9 +153,9 @@ export class LocalServer {
   /** @param report undefined if an earlier run has frozen the server */
   freeze(report: ServerReport | undefined, command: string): void {
     if (report === undefined) return this.#root.syncNames()
-    settleHistory(this.#disk, this.configured)
+    settleLedger(this.#disk, this.configured)
     for (const { group } of report.partitions?.replicas ?? [])
-      settleHistory(this.#disk, this.#replica(group).places)
+      settleLedger(this.#disk, this.#replica(group).places)
     const currentEpochBefore = this.#root.read('currentEpoch') ?? null
     this.#write({ phase: 'frozen', command, report, currentEpochBefore, decision: null })
     writeEngineMarker(this.#disk, this.configured.dataDir, 'converting', rethrow)
@@ -166,8 +166,8 @@ export class LocalServer {
       this.#write({ ...this.#record!, phase: 'decided', decision })
   }
 
-  /** @param source is called only for the groups whose chosen history this server lacks */
-  install(source: (group: number, chosen: HistoryDecision) => HistoryFiles): void {
+  /** @param source is called only for the groups whose chosen ledger this server lacks */
+  install(source: (group: number, chosen: LedgerDecision) => LedgerFiles): void {
     const record = this.#record!
     if (record.phase === 'installed') return
     const { report } = record
@@ -186,11 +186,11 @@ export class LocalServer {
     if (record.phase === 'decided' && copies.length > 0) {
       for (const { chosen, replica } of copies)
         if (chosen.group === 0 || replicaOf(chosen.group) !== undefined)
-          replica.moveHistoryAside(chosen.epoch)
+          replica.moveLedgerAside(chosen.epoch)
       this.#write({ ...record, phase: 'cleared' })
     }
     for (const { replica, files } of copies) {
-      copyHistory(this.#disk, files, replica.places)
+      copyLedger(this.#disk, files, replica.places)
       replica.resetLogMarker()
     }
     if (decision.partitions !== undefined) this.#installGroups(decision.partitions, hosted)

@@ -6,14 +6,14 @@ import { membershipInNode } from '@quorate/consensus/quorum/parse-membership'
 import { readStoredEngine } from '@quorate/server/storage/data-engine'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { examineStopped } from '@quorate/server/storage/stopped-verdict'
-import { epochsOf, surveyTransactions } from '../history/history-survey.ts'
+import { epochsOf, surveyTransactions } from '../history/ledger-survey.ts'
 import type { MembershipTrace } from '../history/membership-trace.ts'
 import type { Memberships } from '../servers/stored-config.ts'
-import type { HistoryReport } from './conversion-files.ts'
+import type { LedgerReport } from './conversion-files.ts'
 
 export interface ReplicaSurvey {
-  readonly report: HistoryReport
-  /** The last reconfiguration in the history, if it is newer than the committed configuration. */
+  readonly report: LedgerReport
+  /** The last reconfiguration in the ledger, if it is newer than the committed configuration. */
   readonly logged: Membership | undefined
   /** Findings about the files that the operator should see. */
   readonly notices: readonly string[]
@@ -24,21 +24,21 @@ export function isPending({ version }: Membership, committed: Membership): boole
   return version > committed.version && counterOf(version) !== 0
 }
 
-/** Reads the whole history. @throws Error if a server would not start from it */
+/** Reads the whole ledger. @throws Error if a server would not start from it */
 export function surveyReplica(
   disk: Disk,
   places: Directories,
   { committed, lastSeen }: Memberships,
   trace?: MembershipTrace,
 ): ReplicaSurvey {
-  const history = surveyTransactions(disk, places, trace)
-  if (history.problem !== undefined) throw new Error(history.problem)
-  const { lastZxid } = history
+  const ledger = surveyTransactions(disk, places, trace)
+  if (ledger.problem !== undefined) throw new Error(ledger.problem)
+  const { lastZxid } = ledger
   const found = readStoredEngine(disk, places)
   examineStopped(disk, places)
   const { engine, hardState } = found
   const epochs = epochsOf(disk, places, found, lastZxid)
-  const logged = membershipInNode(history.membershipText)
+  const logged = membershipInNode(ledger.membershipText)
   return {
     report: {
       from: engine ?? null,
@@ -47,10 +47,10 @@ export function surveyReplica(
       historyEpoch: Math.max(epochs.currentEpoch, epochOf(lastZxid)),
       highestEpoch: Math.max(epochs.acceptedEpoch, epochOf(lastSeen.version)),
       lastZxid,
-      lastTimeMs: history.lastTimeMs ?? null,
+      lastTimeMs: ledger.lastTimeMs ?? null,
       isIntact: engine !== undefined && hardState?.standing !== 'joining',
     },
     logged: logged && isPending(logged, committed) ? logged : undefined,
-    notices: lastZxid === 0 ? [] : history.notices,
+    notices: lastZxid === 0 ? [] : ledger.notices,
   }
 }

@@ -1,4 +1,4 @@
-/** Finds the membership in a history: the data of `/zookeeper/config` in a snapshot, and what later reconfigurations wrote there. */
+/** Finds the membership in a ledger: the data of `/zookeeper/config` in a snapshot, and what later reconfigurations wrote there. */
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { decode } from '@quorate/protocol/jute/codec'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'

@@ -1,5 +1,5 @@
 /**
- * The zxids of a history. They are consecutive within an epoch, so a history of any length is a few ranges.
+ * The zxids of a ledger. They are consecutive within an epoch, so a ledger of any length is a few ranges.
  *
  * The ranges are in ascending order and have gaps between them.
  */
@@ -26,21 +26,21 @@ export class ZxidRanges {
     else this.#ranges.push({ first, last })
   }
 
-  /** The largest zxid in the history that is at most `zxid`. */
+  /** The largest zxid in the ledger that is at most `zxid`. */
   lastUpTo(zxid: Zxid): Zxid | undefined {
     const range = this.#ranges.findLast(({ first }) => first <= zxid)
     return range === undefined ? undefined : Math.min(range.last, zxid)
   }
 }
 
-/** The largest zxid that is in every history; undefined when there is none. */
-export function lastCommonZxid(histories: readonly ZxidRanges[]): Zxid | undefined {
+/** The largest zxid that is in every ledger; undefined when there is none. */
+export function lastCommonZxid(ledgers: readonly ZxidRanges[]): Zxid | undefined {
   let common: Zxid | undefined = Number.MAX_SAFE_INTEGER
-  for (let settled = 0; settled < histories.length && common !== undefined;) {
+  for (let settled = 0; settled < ledgers.length && common !== undefined;) {
     settled = 0
-    for (const history of histories) {
+    for (const ledger of ledgers) {
       if (common === undefined) break
-      const found: Zxid | undefined = history.lastUpTo(common)
+      const found: Zxid | undefined = ledger.lastUpTo(common)
       if (found === common) settled++
       common = found
     }

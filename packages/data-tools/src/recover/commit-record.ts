@@ -6,7 +6,7 @@
  *     <dataDir>/recover-<epoch>/zoo.cfg.dynamic.<hex>   the new membership
  *
  * The record is written before the first change. An unfinished record means that the files may be partly changed, so the next commit takes
- * the membership, and the epoch that ranks the history, from the record instead.
+ * the membership, and the epoch that ranks the ledger, from the record instead.
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ export interface CommitRecord {
   /** The acceptedEpoch that the recovery sets. */
   readonly epoch: number
   readonly startServerId: number
-  /** This server's currentEpoch before the recovery. It is used to compare the survivors' histories. */
+  /** This server's currentEpoch before the recovery. It is used to compare the survivors' ledgers. */
   readonly currentEpochBefore: number
   /** The active configuration before the recovery. */
   readonly membershipBefore: string

@@ -4,12 +4,12 @@ import type { RecoveryPlan } from './recovery-plan.ts'
 import type { Survivor } from './survivor.ts'
 
 export interface PlanReport extends RecoveryPlan {
-  /** The transactions that some survivors lack, starting with those of the chosen history. */
+  /** The transactions that some survivors lack, starting with those of the chosen ledger. */
   readonly lone: readonly UniqueTransactions[]
 }
 
 export function reportOf(plan: RecoveryPlan, listedMax: number): PlanReport {
-  const usable = plan.survivors.filter(({ history }) => history.problem === undefined)
+  const usable = plan.survivors.filter(({ ledger }) => ledger.problem === undefined)
   const lone = usable.flatMap(
     (survivor) => transactionsAfter(survivor, plan.commonZxid ?? 0, listedMax) ?? [],
   )
@@ -30,7 +30,7 @@ export function hasJoined({ configuration }: Survivor): boolean {
 /** The command-line arguments that name the usable survivors. */
 export function survivorArguments({ survivors }: RecoveryPlan): string {
   return survivors
-    .filter(({ history }) => history.problem === undefined)
+    .filter(({ ledger }) => ledger.problem === undefined)
     .map(({ name: { text, configFile } }) =>
       configFile === undefined ? `--data-dir ${text}` : text,
     )

@@ -10,7 +10,7 @@ import { partitionedChanges } from './partitioned/partitioned-commit.ts'
 import { isLost, type PartitionedPlan, planPartitioned } from './partitioned/partitioned-plan.ts'
 import { RecoverError } from './recover-error.ts'
 import { RecoveryChange } from './recovery-change.ts'
-import { checkHistories, planRecovery, type RecoveryPlan } from './recovery-plan.ts'
+import { checkLedgers, planRecovery, type RecoveryPlan } from './recovery-plan.ts'
 import { locateSurvivor, surveySurvivor, type SurvivorName } from './survivor.ts'
 
 export interface RecoveryRequest {
@@ -35,7 +35,7 @@ export function recoverServers(request: RecoveryRequest): Promise<Recovery> {
     const hasGroups = 'groups' in plan
     if (hasGroups ? !plan.isNeeded : plan.hasQuorum) return { plan, outcome: 'needless' }
     if (request.action === 'plan') return { plan, outcome: 'planned' }
-    for (const group of hasGroups ? plan.groups : [plan]) checkHistories(group)
+    for (const group of hasGroups ? plan.groups : [plan]) checkLedgers(group)
     if (hasGroups && !request.acceptsLostUnits) checkUnits(plan)
     // The addresses of a data group's members are placeholders.
     await checkLost(hasGroups ? plan.root.lost : plan.lost)

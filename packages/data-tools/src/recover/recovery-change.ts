@@ -5,7 +5,7 @@
  * 2. Each file is replaced atomically and made durable before the next, so a crash leaves either its old or its new version.
  * 3. Epochs are written before memberships, so no server can lead in the new membership until all have accepted the new epoch. As always,
  *    acceptedEpoch is written before currentEpoch.
- * 4. Only servers with the chosen history get the new currentEpoch, because servers with the same currentEpoch must share one history. Raft
+ * 4. Only servers with the chosen ledger get the new currentEpoch, because servers with the same currentEpoch must share one ledger. Raft
  *    and Paxos store both epochs in one file, together with a new consensus ID that keeps the lost servers out.
  * 5. After a failure at any point, repeating the command finishes the work, with a still later epoch.
  */
@@ -25,7 +25,7 @@ import { editConfigFile, withClusterId } from '../commit/config-edit.ts'
 import { ReplicaFiles, writeJson, writeText } from '../commit/replica-files.ts'
 import { toolDisk } from '../files/tool-disk.ts'
 import { backupFolder, type CommitRecord, membershipCopyPath, recordPath } from './commit-record.ts'
-import { hasSameHistory } from './new-membership.ts'
+import { hasSameLedger } from './new-membership.ts'
 import { type RecoveryPlan, unfinishedEpochs } from './recovery-plan.ts'
 import type { Survivor } from './survivor.ts'
 
@@ -51,7 +51,7 @@ export class RecoveryChange implements Change {
     if (consensus !== 'zab') return this.#writeHardStates(consensus)
     for (const survivor of survivors) filesOf(survivor).writeEngineState('zab', epoch)
     for (const survivor of survivors)
-      if (hasSameHistory(survivor, start)) filesOf(survivor).writeCurrentEpoch('zab', epoch)
+      if (hasSameLedger(survivor, start)) filesOf(survivor).writeCurrentEpoch('zab', epoch)
   }
 
   configure(): void {
@@ -62,7 +62,7 @@ export class RecoveryChange implements Change {
     for (const survivor of this.#plan.survivors) this.#writeRecord(survivor, 'finished')
   }
 
-  /** Lets a lost server that returns give up its later commits. The chosen history goes first, so a crash never favours another. */
+  /** Lets a lost server that returns give up its later commits. The chosen ledger goes first, so a crash never favours another. */
   #acceptLoss(): void {
     const { survivors, start, epoch } = this.#plan
     for (const { dataDir } of new Set([start, ...survivors])) {
@@ -76,12 +76,12 @@ export class RecoveryChange implements Change {
     const clusterId = randomBytes(8).toString('hex')
     const raised = memberHardState({ engine, clusterId, epoch })
     for (const survivor of survivors) {
-      const { history, configuration } = survivor
+      const { ledger, configuration } = survivor
       if (configuration !== undefined)
         editConfigFile(configuration.path, (text) => withClusterId(text, clusterId))
       // A server without data gets its term or ballot from the leader.
-      if (history.hardState === undefined) continue
-      const { acceptedEpoch } = hasSameHistory(survivor, start) ? raised : history.hardState
+      if (ledger.hardState === undefined) continue
+      const { acceptedEpoch } = hasSameLedger(survivor, start) ? raised : ledger.hardState
       filesOf(survivor).writeHardState({ ...raised, acceptedEpoch })
     }
   }
@@ -123,13 +123,13 @@ export class RecoveryChange implements Change {
     return readdirSync(folder).map((name) => join(folder, name))
   }
 
-  #writeRecord({ dataDir, history }: Survivor, state: CommitRecord['state']): void {
+  #writeRecord({ dataDir, ledger }: Survivor, state: CommitRecord['state']): void {
     const { epoch, start, membership, newMembership } = this.#plan
     const record: CommitRecord = {
       state,
       epoch,
       startServerId: start.serverId,
-      currentEpochBefore: history.currentEpoch,
+      currentEpochBefore: ledger.currentEpoch,
       membershipBefore: membership.text,
       membership: newMembership.text,
     }

@@ -1,7 +1,7 @@
 /**
  * Plans the recovery from the survivors' surveyed state. It performs no I/O.
  *
- * 1. The chosen history is from the latest leader's epoch. Among such histories, the one with the highest zxid wins.
+ * 1. The chosen ledger is from the latest leader's epoch. Among such ledgers, the one with the highest zxid wins.
  * 2. The new epoch exceeds every epoch that a survivor knows, by a margin. The lost servers may have held elections that no survivor saw,
  *    and their epochs must not be reused.
  * 3. Changes made by an unfinished commit are ignored. A later commit may name other survivors, and must rank their original state.
@@ -14,7 +14,7 @@ import { membershipInNode } from '@quorate/consensus/quorum/parse-membership'
 import { lastCommonZxid } from '../history/zxid-ranges.ts'
 import { pairsOf } from '../servers/stopped-servers.ts'
 import { backupFolder } from './commit-record.ts'
-import { byHistory, chooseMembership } from './new-membership.ts'
+import { byLedger, chooseMembership } from './new-membership.ts'
 import { RecoverError } from './recover-error.ts'
 import type { Survivor } from './survivor.ts'
 
@@ -25,7 +25,7 @@ const epochMax = 2 ** 21 - 1
 
 export interface RecoveryPlan {
   readonly consensus: ConsensusName
-  /** Best history first. */
+  /** Best ledger first. */
   readonly survivors: readonly Survivor[]
   /** The active configuration of the old ensemble, as far as the survivors know. */
   readonly membership: Membership
@@ -35,7 +35,7 @@ export interface RecoveryPlan {
   readonly hasQuorum: boolean
   /** Members that did not survive. */
   readonly lost: readonly Member[]
-  /** The survivor whose history is chosen. */
+  /** The survivor whose ledger is chosen. */
   readonly start: Survivor
   /** The last transaction that every survivor has. Undefined if their files show none. */
   readonly commonZxid: Zxid | undefined
@@ -69,14 +69,14 @@ export function planRecovery(
   ])
   for (const survivor of named)
     if (!memberById.has(survivor.serverId)) throw notAMember(survivor, isPartitioned ? [] : named)
-  const survivors = named.toSorted(byHistory(memberById))
-  const usable = survivors.filter(({ history }) => history.problem === undefined)
+  const survivors = named.toSorted(byLedger(memberById))
+  const usable = survivors.filter(({ ledger }) => ledger.problem === undefined)
   const [start] = usable
   if (start === undefined) throw damaged(survivors[0]!)
   const consensus = commonEngine(usable, known.isRepeated)
   // A partitioned server recreates a lost replica by itself, so the operator cannot leave an empty one out.
-  const isEmptied = ({ history }: Survivor): boolean =>
-    isPartitioned && history.lastZxid === 0 && start.history.lastZxid > 0
+  const isEmptied = ({ ledger }: Survivor): boolean =>
+    isPartitioned && ledger.lastZxid === 0 && start.ledger.lastZxid > 0
   const voting = usable.filter((survivor) => mayVote(consensus, survivor) && !isEmptied(survivor))
   const epoch = nextEpoch(survivors, known)
   return {
@@ -89,7 +89,7 @@ export function planRecovery(
       ({ id }) => !survivors.some(({ serverId }) => serverId === id),
     ),
     start,
-    commonZxid: lastCommonZxid(usable.map(({ history }) => history.held)),
+    commonZxid: lastCommonZxid(usable.map(({ ledger }) => ledger.held)),
     epoch,
     newMembership: chooseMembership({
       consensus,
@@ -114,9 +114,9 @@ function withoutVotes(
 
 /** A server that lost its disk does not vote until a leader has admitted it. With Zab, that applies only in a data group. */
 export function mayVote(consensus: ConsensusName, survivor: Survivor): boolean {
-  const { serverId, group, configuration, history } = survivor
+  const { serverId, group, configuration, ledger } = survivor
   if (consensus !== 'zab')
-    return history.hardState !== undefined && history.hardState.standing !== 'joining'
+    return ledger.hardState !== undefined && ledger.hardState.standing !== 'joining'
   if (group === undefined) return true
   const { version, quorums } = configuration!.committed
   return version > 0 || quorums.isVoter(serverId)
@@ -131,19 +131,19 @@ export function isQuorum(
 }
 
 /** @throws RecoverError RECOVER_HISTORY_DAMAGED when a survivor could not start from its files */
-export function checkHistories({ survivors }: RecoveryPlan): void {
-  const broken = survivors.find(({ history }) => history.problem !== undefined)
+export function checkLedgers({ survivors }: RecoveryPlan): void {
+  const broken = survivors.find(({ ledger }) => ledger.problem !== undefined)
   if (broken !== undefined) throw damaged(broken)
 }
 
-export function damaged({ name, history, group }: Survivor): RecoverError {
+export function damaged({ name, ledger, group }: Survivor): RecoverError {
   const remedy =
     group === undefined
       ? 'omit this server'
       : `move groups/${group} out of its dataDir and dataLogDir`
   return new RecoverError(
     'RECOVER_HISTORY_DAMAGED',
-    `${name.text}: ${history.problem?.replace(/\.$/, '')}. Repair its files, or ${remedy} so that it counts as lost. If it may have the best history, keep its intact part with "quorate accept-loss" instead.`,
+    `${name.text}: ${ledger.problem?.replace(/\.$/, '')}. Repair its files, or ${remedy} so that it counts as lost. If it may have the best history, keep its intact part with "quorate accept-loss" instead.`,
   )
 }
 
@@ -158,12 +158,12 @@ function commonEngine(survivors: readonly Survivor[], isRepeated: boolean): Cons
       `${first.name.text} belongs to ${what} ${valueOf(first)}, but ${other.name.text} belongs to ${what} ${valueOf(other)}. List only the survivors of one ensemble.`,
     )
   }
-  checkSame('the engine', ({ history }) => history.engine)
+  checkSame('the engine', ({ ledger }) => ledger.engine)
   if (!isRepeated)
-    checkSame('the ensemble with consensus ID', ({ history: { hardState } }) =>
+    checkSame('the ensemble with consensus ID', ({ ledger: { hardState } }) =>
       hardState?.standing === 'member' ? hardState.clusterId : undefined,
     )
-  return survivors.find(({ history }) => history.engine !== undefined)?.history.engine ?? 'zab'
+  return survivors.find(({ ledger }) => ledger.engine !== undefined)?.ledger.engine ?? 'zab'
 }
 
 function checkNamedOnce(survivors: readonly Survivor[]): void {
@@ -175,7 +175,7 @@ function checkNamedOnce(survivors: readonly Survivor[]): void {
       )
 }
 
-/** The error for a server outside the membership. If an earlier recovery dropped it, its history is usable until a server has started. */
+/** The error for a server outside the membership. If an earlier recovery dropped it, its ledger is usable until a server has started. */
 function notAMember({ serverId, name }: Survivor, survivors: readonly Survivor[]): RecoverError {
   const folders = survivors.flatMap(({ dataDir, commits: [last] }) =>
     last !== undefined && membershipInNode(last.membershipBefore)?.memberById.has(serverId) === true
@@ -200,10 +200,10 @@ export function unfinishedEpochs(survivors: readonly Survivor[]): ReadonlySet<nu
 
 /** The survivor with its original currentEpoch, if an interrupted recovery has raised it. */
 function asBefore(survivor: Survivor, unfinished: ReadonlySet<number>): Survivor {
-  const { history, commits } = survivor
-  const commit = commits.find(({ epoch }) => epoch === history.currentEpoch)
+  const { ledger, commits } = survivor
+  const commit = commits.find(({ epoch }) => epoch === ledger.currentEpoch)
   if (commit === undefined || !unfinished.has(commit.epoch)) return survivor
-  return { ...survivor, history: { ...history, currentEpoch: commit.currentEpochBefore } }
+  return { ...survivor, ledger: { ...ledger, currentEpoch: commit.currentEpochBefore } }
 }
 
 interface KnownMemberships {
@@ -213,7 +213,7 @@ interface KnownMemberships {
 }
 
 /**
- * The newest active configuration, and any later one that was proposed or appears in a history. The membership written by an interrupted
+ * The newest active configuration, and any later one that was proposed or appears in a ledger. The membership written by an interrupted
  * recovery is ignored, because only some survivors have it.
  */
 function knownMemberships(
@@ -221,7 +221,7 @@ function knownMemberships(
   unfinished: ReadonlySet<number>,
 ): KnownMemberships {
   // Ignore an interrupted recovery that is obsolete: the other servers may since have been recovered again, or have followed a leader.
-  const lastLed = Math.max(...survivors.map(({ history }) => history.currentEpoch))
+  const lastLed = Math.max(...survivors.map(({ ledger }) => ledger.currentEpoch))
   const begun = survivors.flatMap(({ commits: [last] }) =>
     last?.state === 'begun' && last.epoch > lastLed ? last : [],
   )
@@ -231,11 +231,11 @@ function knownMemberships(
       .filter((one) => one !== undefined)
       .filter(({ version }) => !discarded.has(version))
       .toSorted((a, b) => b.version - a.version)[0]
-  const inHistory = survivors.map(({ history }) => membershipInNode(history.membershipText))
+  const inLedger = survivors.map(({ ledger }) => membershipInNode(ledger.membershipText))
   const before = begun.map(({ membershipBefore }) => membershipInNode(membershipBefore))
   const committed =
     newestOf([...survivors.map(({ configuration }) => configuration?.committed), ...before]) ??
-    newestOf(inHistory)
+    newestOf(inLedger)
   if (committed === undefined)
     throw new RecoverError(
       'RECOVER_MEMBERSHIP_UNKNOWN',
@@ -243,7 +243,7 @@ function knownMemberships(
     )
   const latest = newestOf([
     ...survivors.map(({ configuration }) => configuration?.lastSeen),
-    ...inHistory,
+    ...inLedger,
   ])
   const isLater = latest !== undefined && latest.version > committed.version
   return { committed, proposed: isLater ? latest : undefined, isRepeated: begun.length > 0 }
@@ -254,10 +254,10 @@ function newestMembers({ committed, proposed }: KnownMemberships): ReadonlyMap<n
 }
 
 function nextEpoch(survivors: readonly Survivor[], known: KnownMemberships): number {
-  const epochs = survivors.flatMap(({ history, commits }) => [
-    history.acceptedEpoch,
-    history.currentEpoch,
-    epochOf(history.lastZxid),
+  const epochs = survivors.flatMap(({ ledger, commits }) => [
+    ledger.acceptedEpoch,
+    ledger.currentEpoch,
+    epochOf(ledger.lastZxid),
     commits[0]?.epoch ?? 0,
   ])
   const { committed, proposed } = known

@@ -9,7 +9,7 @@ import { membershipFileName } from '@quorate/config/membership/membership-files'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { dataDirectoryOf, identityIn, namesDirectory } from '../files/data-directory.ts'
 import { toolDisk } from '../files/tool-disk.ts'
-import { type HistorySurvey, surveyHistory } from '../history/history-survey.ts'
+import { type LedgerSurvey, surveyLedger } from '../history/ledger-survey.ts'
 import {
   configIn,
   configOf,
@@ -37,7 +37,7 @@ export interface Survivor extends Directories {
   readonly group?: number
   /** Undefined if only the data directory was given, and it does not hold the membership. */
   readonly configuration: SurvivorConfiguration | undefined
-  readonly history: HistorySurvey
+  readonly ledger: LedgerSurvey
   /** The records of earlier recoveries, newest first. Those after which the server followed a leader are obsolete and omitted. */
   readonly commits: readonly CommitRecord[]
 }
@@ -47,8 +47,8 @@ export interface SurvivorConfiguration extends StoredMembership {
   readonly path: string
 }
 
-/** A survivor's directories and configuration, before its history is read. */
-export type LocatedSurvivor = Omit<Survivor, 'history' | 'commits'>
+/** A survivor's directories and configuration, before its ledger is read. */
+export type LocatedSurvivor = Omit<Survivor, 'ledger' | 'commits'>
 
 /** @throws RecoverError */
 export function locateSurvivor(name: SurvivorName): LocatedSurvivor {
@@ -61,15 +61,15 @@ export function locateSurvivor(name: SurvivorName): LocatedSurvivor {
   })
 }
 
-/** Reads the survivor's whole history, which takes as long as starting the server. */
+/** Reads the survivor's whole ledger, which takes as long as starting the server. */
 export function surveySurvivor(located: LocatedSurvivor): Survivor {
   return translating(located.name, () => {
-    const history = surveyHistory(located)
+    const ledger = surveyLedger(located)
     const commits = commitRecords(located.dataDir)
     // A recovery raises currentEpoch just as a leader does, so use the epoch from before it. Earlier recoveries may be unfinished too.
-    const raising = commits.find(({ epoch }) => epoch === history.currentEpoch)
-    const lastLed = raising?.currentEpochBefore ?? history.currentEpoch
-    return { ...located, history, commits: commits.filter(({ epoch }) => epoch >= lastLed) }
+    const raising = commits.find(({ epoch }) => epoch === ledger.currentEpoch)
+    const lastLed = raising?.currentEpochBefore ?? ledger.currentEpoch
+    return { ...located, ledger, commits: commits.filter(({ epoch }) => epoch >= lastLed) }
   })
 }
 
@@ -121,7 +121,7 @@ function placesOf(name: SurvivorName, config: ServerConfig): LocatedSurvivor {
   return { name, serverId, dataDir, dataLogDir, configuration }
 }
 
-/** Without its log, a server's history seems to end at a snapshot, and a recovery could drop the writes acknowledged after it. */
+/** Without its log, a server's ledger seems to end at a snapshot, and a recovery could drop the writes acknowledged after it. */
 function checkLogIsNamed(path: string, { text, configFile, dataDir, dataLogDir }: SurvivorName) {
   if (dataDir === undefined || dataLogDir !== undefined) return
   const config = configIn(path, { flags: flagsOf({ dataDir }) })

@@ -33,22 +33,22 @@ const pathsMax = 10
 
 /** The survivor's transactions after `common`; undefined if there are none. */
 export function transactionsAfter(
-  { serverId, dataLogDir, history }: Survivor,
+  { serverId, dataLogDir, ledger }: Survivor,
   common: Zxid,
   listedMax: number,
 ): UniqueTransactions | undefined {
-  if (history.lastZxid <= common) return undefined
+  if (ledger.lastZxid <= common) return undefined
   const listed: ListedTransaction[] = []
   let count = 0
-  let firstZxid = history.lastZxid
-  for (const record of recordsAfter(versionDirectory(dataLogDir), common, history.lastZxid)) {
+  let firstZxid = ledger.lastZxid
+  for (const record of recordsAfter(versionDirectory(dataLogDir), common, ledger.lastZxid)) {
     if (count === 0) firstZxid = record.zxid
     count++
     if (listed.length < listedMax)
       listed.push(summaryOf(record.bytes.subarray(record.start, record.end)))
   }
   const isComplete = count > 0 && isSuccessor(common, firstZxid)
-  return { serverId, count, firstZxid, lastZxid: history.lastZxid, listed, isComplete }
+  return { serverId, count, firstZxid, lastZxid: ledger.lastZxid, listed, isComplete }
 }
 
 /** Each record is valid until the next one is read. Damage in an old file that the server no longer reads ends only that file. */

@@ -122,7 +122,7 @@ export class RestoredServer {
     const epoch = epochOf(zxid)
     const { directory } = files
     if (this.isStaged(zxid)) {
-      files.moveHistoryAside(epoch)
+      files.moveLedgerAside(epoch)
       // The restored state is unpartitioned. A server with `quorate.partitions` partitions it again, into new groups.
       files.movePartitionsAside(epoch)
       this.#disk.rename(`${directory}/${stagedName(zxid)}`, `${directory}/${snapshotName(zxid)}`)

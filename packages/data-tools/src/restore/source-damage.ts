@@ -7,8 +7,8 @@ import { formatZxid } from '@quorate/protocol/txn/zxid'
 import { GroupDirectories } from '@quorate/server/storage/group-directories'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import type { PinnedDisk } from '../files/pinned-disk.ts'
-import { placesOfGroup } from '../history/history-files.ts'
-import { surveyTransactions } from '../history/history-survey.ts'
+import { placesOfGroup } from '../history/ledger-files.ts'
+import { surveyTransactions } from '../history/ledger-survey.ts'
 import type { RestoreRequest } from './restoration.ts'
 
 /** @throws BackupError BACKUP_LOG_GAP unless every group is intact up to the requested point */

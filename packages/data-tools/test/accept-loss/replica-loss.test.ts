@@ -15,7 +15,7 @@ import { ReplicaLoss } from '../../src/accept-loss/replica-loss.ts'
 import { commit } from '../../src/commit/commit.ts'
 import { ReplicaFiles } from '../../src/commit/replica-files.ts'
 import { surveyReplica } from '../../src/convert/replica-survey.ts'
-import { epochsOf, surveyTransactions } from '../../src/history/history-survey.ts'
+import { epochsOf, surveyTransactions } from '../../src/history/ledger-survey.ts'
 import {
   Cut,
   cutAfter,
@@ -180,6 +180,6 @@ it('can be repeated after a crash at any point, and keeps the originals', async 
 
 it('moves the mark aside with a history that another tool replaces', async () => {
   const disk = await markedServer()
-  new ReplicaFiles(disk, server).moveHistoryAside(9)
+  new ReplicaFiles(disk, server).moveLedgerAside(9)
   assert.deepEqual(examineStopped(disk, server), [])
 })

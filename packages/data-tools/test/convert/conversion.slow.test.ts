@@ -10,14 +10,14 @@ import { readDataEngine, readEngineMarker } from '@quorate/server/storage/data-e
 import type { ConversionRequest } from '../../src/convert/conversion-plan.ts'
 import { abortConversion, Conversion } from '../../src/convert/conversion.ts'
 import type { ConfiguredServer } from '../../src/convert/local-server.ts'
-import { epochsOf } from '../../src/history/history-survey.ts'
+import { epochsOf } from '../../src/history/ledger-survey.ts'
 import { membershipWith } from '../recover/sample-survivor.ts'
 import {
   Cut,
   cutAfter,
   filesOf,
   fixture,
-  histories,
+  ledgers,
   loggedZxids,
   oldClusterId,
   requestFor,
@@ -27,7 +27,7 @@ import {
 } from './stopped-ensemble.ts'
 import * as partitioned from './partitioned-ensemble.ts'
 
-const best = histories[1]
+const best = ledgers[1]
 const [first, second, third] = servers as [ConfiguredServer, ConfiguredServer, ConfiguredServer]
 const directions = consensusNames.flatMap((from) =>
   consensusNames.filter((to) => to !== from).map((to) => ({ from, to })),
@@ -68,7 +68,7 @@ function startsWith(disk: Disk, server: ConfiguredServer): ConsensusName | undef
   }
 }
 
-function assertOneHistory(disk: Disk, { from, to }: (typeof directions)[number]): void {
+function assertOneLedger(disk: Disk, { from, to }: (typeof directions)[number]): void {
   const engines = servers.map((server) => startsWith(disk, server))
   assert.ok(!engines.includes(from) || !engines.includes(to), 'both engines could start')
   for (const [at, server] of servers.entries()) {
@@ -77,8 +77,8 @@ function assertOneHistory(disk: Disk, { from, to }: (typeof directions)[number])
     const isConverted = engines.includes(to) || !engines.includes(from)
     const zxids = loggedZxids(disk, server)
     if (engines[at] === undefined)
-      assert.ok([String(best), String(histories[at])].includes(String(zxids)))
-    else assert.deepEqual(zxids, isConverted ? best : histories[at])
+      assert.ok([String(best), String(ledgers[at])].includes(String(zxids)))
+    else assert.deepEqual(zxids, isConverted ? best : ledgers[at])
   }
 }
 
@@ -118,11 +118,11 @@ describe('a conversion that is interrupted', () => {
             const disk = await stoppedEnsemble(from, random)
             wasCut = isCut(() => run(cutAfter(disk, count)))
             disk[failure]()
-            assertOneHistory(disk, direction)
+            assertOneLedger(disk, direction)
             // The second attempt must not rely on what the first left in the page cache.
             isCut(() => run(cutAfter(disk, Math.floor(random() * 80))))
             disk.crash()
-            assertOneHistory(disk, direction)
+            assertOneLedger(disk, direction)
             run(disk)
             assertConverted(disk, to)
           }
@@ -330,7 +330,7 @@ describe('a conversion', () => {
     const log = disk.contents(path)
     disk.install(path, log.subarray(0, 100))
     assert.throws(() => convert(disk, [third], request), { code: 'CONVERT_EXCHANGE_UNUSABLE' })
-    assert.deepEqual(loggedZxids(disk, third), histories[2])
+    assert.deepEqual(loggedZxids(disk, third), ledgers[2])
     disk.install(path, log)
     convertSeparately(disk, 'raft')
     assertConverted(disk, 'raft')

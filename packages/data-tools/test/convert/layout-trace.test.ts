@@ -4,7 +4,7 @@ import { it } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { LayoutTrace } from '../../src/convert/layout-trace.ts'
 import { toolDisk } from '../../src/files/tool-disk.ts'
-import { surveyTransactions } from '../../src/history/history-survey.ts'
+import { surveyTransactions } from '../../src/history/ledger-survey.ts'
 
 const root = fileURLToPath(
   new URL('../../../server/test/partitions/fixtures/format-3', import.meta.url),

@@ -20,8 +20,8 @@ import { Tree } from '@quorate/tree/tree'
 import type { ConversionRequest } from '../../src/convert/conversion-plan.ts'
 import { Conversion } from '../../src/convert/conversion.ts'
 import type { ConfiguredServer } from '../../src/convert/local-server.ts'
-import { placesOfGroup } from '../../src/history/history-files.ts'
-import { epochsOf } from '../../src/history/history-survey.ts'
+import { placesOfGroup } from '../../src/history/ledger-files.ts'
+import { epochsOf } from '../../src/history/ledger-survey.ts'
 import { membershipWith } from '../recover/sample-survivor.ts'
 import { loggedZxids, requestFor } from './stopped-ensemble.ts'
 
@@ -33,10 +33,10 @@ const before = membershipWith([1, 2, 3], makeZxid(1, 0))
 const after = membershipWith([2, 3, 4], makeZxid(1, 3))
 
 /** Group 1 has moved from server 1 to server 4. Only server 2 has logged that, and no server has committed it. */
-const group1 = { members: [2, 3, 4], membership: after, history: zxids(3), epoch: 2 }
+const group1 = { members: [2, 3, 4], membership: after, ledger: zxids(3), epoch: 2 }
 /** Group 2 has had no write. Server 3 has lost its replica, and server 4 has none. */
-const group2 = { members: [1, 2, 3], membership: before, history: [], epoch: 6 }
-const root = { members: [1, 2, 3, 4], membership: undefined, history: zxids(1), epoch: 2 }
+const group2 = { members: [1, 2, 3], membership: before, ledger: [], epoch: 6 }
+const root = { members: [1, 2, 3, 4], membership: undefined, ledger: zxids(1), epoch: 2 }
 
 function treeOf(disk: MemoryDisk): DirectoryTree {
   return {
@@ -176,12 +176,12 @@ export function assertConverted(
       [0, ...directories.stored()],
       hosted.map(([group]) => group),
     )
-    for (const [group, { history, epoch, membership }] of hosted) {
+    for (const [group, { ledger, epoch, membership }] of hosted) {
       const places = placesOfGroup(server, group)
       const found = readDataEngine(disk, places)
       assert.equal(found.engine, to)
       assert.equal(readEngineMarker(disk, places.dataDir), to === 'zab' ? undefined : to)
-      assert.deepEqual(loggedZxids(disk, { ...server, ...places }), history)
+      assert.deepEqual(loggedZxids(disk, { ...server, ...places }), ledger)
       assert.equal(epochsOf(disk, places, found, 0).acceptedEpoch, epoch + earlierCount)
       clusterIds.add(found.hardState?.clusterId)
       if (membership === undefined) continue

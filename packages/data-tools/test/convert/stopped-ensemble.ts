@@ -17,8 +17,8 @@ import type { ConversionRequest } from '../../src/convert/conversion-plan.ts'
 import type { ConfiguredServer } from '../../src/convert/local-server.ts'
 import { membershipWith } from '../recover/sample-survivor.ts'
 
-/** Server 2 has the best history. Server 1 lags, and server 3 has a longer log that ends in an abandoned epoch. */
-export const histories: readonly (readonly number[])[] = [
+/** Server 2 has the best ledger. Server 1 lags, and server 3 has a longer log that ends in an abandoned epoch. */
+export const ledgers: readonly (readonly number[])[] = [
   [makeZxid(1, 1)],
   [makeZxid(1, 1), makeZxid(1, 2), makeZxid(2, 1)],
   [makeZxid(1, 1), makeZxid(1, 2), makeZxid(1, 3), makeZxid(1, 4)],
@@ -66,7 +66,7 @@ async function newTemplate(engine: ConsensusName): Promise<MemoryDisk> {
     tree.createSystemNodes()
     const writer = new SnapshotWriter(disk, directory, tree.openImage())
     rethrow(await new Promise<Error | undefined>((resolve) => writeSnapshot(writer, resolve)))
-    writeLog(disk, dataLogDir, histories[at])
+    writeLog(disk, dataLogDir, ledgers[at])
     const current = at === 1 ? 2 : 1
     const promised = at === 2 ? 7 : 2
     if (engine === 'zab') {

@@ -11,10 +11,10 @@ function rangesOf(zxids: readonly number[]): ZxidRanges {
 
 describe('zxid ranges', () => {
   it('have the same last common zxid as the sets that they stand for', () => {
-    const history = fc.uniqueArray(fc.nat(30), { minLength: 1 })
+    const ledger = fc.uniqueArray(fc.nat(30), { minLength: 1 })
     fc.assert(
-      fc.property(fc.array(history, { minLength: 1, maxLength: 4 }), (histories) => {
-        const sorted = histories.map((zxids) => zxids.toSorted((a, b) => a - b))
+      fc.property(fc.array(ledger, { minLength: 1, maxLength: 4 }), (ledgers) => {
+        const sorted = ledgers.map((zxids) => zxids.toSorted((a, b) => a - b))
         const [first = [], ...others] = sorted
         const expected = first.findLast((zxid) => others.every((other) => other.includes(zxid)))
         assert.equal(lastCommonZxid(sorted.map(rangesOf)), expected)

@@ -48,10 +48,10 @@ describe('a recovery plan', () => {
   })
 
   it('does not count a replica of a data group that has not finished its first synchronisation', () => {
-    const history = { lastZxid: zxid(1, 9) }
+    const ledger = { lastZxid: zxid(1, 9) }
     const replicas = [
-      survivor(1, history, membershipWith([2, 3], 0, [1])),
-      survivor(2, history, membershipWith([1, 2, 3], zxid(1, 0))),
+      survivor(1, ledger, membershipWith([2, 3], 0, [1])),
+      survivor(2, ledger, membershipWith([1, 2, 3], zxid(1, 0))),
     ].map((each) => ({ ...each, group: 1 }))
     assert.equal(planRecovery(replicas, { isPartitioned: true }).hasQuorum, false)
   })

@@ -1,7 +1,7 @@
 /** Survivors without files. */
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
-import type { HistorySurvey } from '../../src/history/history-survey.ts'
+import type { LedgerSurvey } from '../../src/history/ledger-survey.ts'
 import type { Survivor, SurvivorConfiguration } from '../../src/recover/survivor.ts'
 import { ZxidRanges } from '../../src/history/zxid-ranges.ts'
 
@@ -19,10 +19,10 @@ function serverLine(id: number, role: string): string {
 
 export function survivor(
   serverId: number,
-  history: Partial<HistorySurvey>,
+  ledger: Partial<LedgerSurvey>,
   committed?: Membership,
 ): Survivor {
-  const { lastZxid = 0 } = history
+  const { lastZxid = 0 } = ledger
   const held = new ZxidRanges()
   held.add(lastZxid, 0)
   return {
@@ -36,7 +36,7 @@ export function survivor(
     dataDir: `/data/${serverId}`,
     dataLogDir: `/data/${serverId}`,
     configuration: committed && configurationOf(serverId, committed),
-    history: {
+    ledger: {
       currentEpoch: 1,
       acceptedEpoch: 1,
       snapshotZxid: 0,
@@ -46,7 +46,7 @@ export function survivor(
       membershipText: undefined,
       notices: [],
       problem: undefined,
-      ...history,
+      ...ledger,
     },
     commits: [],
   }

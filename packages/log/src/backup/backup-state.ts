@@ -2,7 +2,7 @@
  * The tree of a backup: loaded and verified, optionally advanced by logged transactions, and then turned into the state to restore.
  *
  * 1. The restored state has no sessions. A client that kept its session would rely on locks and watches of a history that was undone.
- * 2. Its zxid is in a new epoch, so that no server mistakes it for a point in its own history.
+ * 2. Its zxid is in a new epoch, so that no server mistakes it for a point in its own ledger.
  * 3. It depends only on the input, the kept nodes and the epoch, so that machines which are restored separately agree.
  */
 import type { Acl } from '@quorate/protocol/client/acl'
@@ -101,7 +101,7 @@ export class BackupState {
         `Cannot restore into epoch ${epoch}: the maximum is ${epochMax}.`,
       )
     const { tree } = this
-    // Servers compare histories by zxid. Different states that are restored into one epoch by mistake must not look the same.
+    // Servers compare ledgers by zxid. Different states that are restored into one epoch by mistake must not look the same.
     // The digest omits the system nodes. A state with kept nodes is the later one, so it gets the higher zxid.
     const hash = (tree.digest.low + counterOf(tree.lastZxid) + hashOf(kept)) & 0xff_ffff
     let zxid = makeZxid(epoch, hash + (kept.length > 0 ? 0x200_0000 : 0))

@@ -1,6 +1,6 @@
 /**
  * The file `acceptedLoss.json`, in the version-2 folder of dataDir, records that an operator has chosen this history with `quorate
- * accept-loss` or `quorate recover`. A member whose commits end before that epoch may then give up those that this history lacks.
+ * accept-loss` or `quorate recover`. A member whose commits end before that epoch may then give up those that this ledger lacks.
  *
  *     {"version":1,"epoch":8}
  */

@@ -1,6 +1,6 @@
 /**
  * The file `discarded`, in the version-2 folder of dataDir, says that an operator has given up this server's history with `quorate
- * accept-loss --discard`. Until the server has stored the other history, it is a new server there, and not one that has lost its data.
+ * accept-loss --discard`. Until the server has stored the other ledger, it is a new server there, and not one that has lost its data.
  *
  *     quorate/1 discarded
  */

@@ -69,7 +69,7 @@ export function readDurableMark(disk: Disk, directory: string): DurableMark | un
   }
 }
 
-/** The transactions that the history must contain, in ascending order. @param found the epochs that are on disk now */
+/** The transactions that the ledger must contain, in ascending order. @param found the epochs that are on disk now */
 export function expectedZxidsOf(mark: DurableMark | undefined, found: MarkedEpochs): Zxid[] {
   if (mark === undefined) return []
   const isCurrent = mark.engine === found.engine && mark.epoch === found.epoch

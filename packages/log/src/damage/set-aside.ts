@@ -5,7 +5,7 @@
 import { inBackground } from '../disk/background.ts'
 import type { Disk, DiskCall, Done } from '../disk/disk.ts'
 import { inSteps, type Step } from '../disk/steps.ts'
-import type { HistoryDirectories } from '../transfer/received-state.ts'
+import type { LedgerDirectories } from '../transfer/received-state.ts'
 
 /** @param names the files in the version-2 folder of dataDir */
 export function repairCountOf(names: readonly string[]): number {
@@ -21,7 +21,7 @@ export function damagedName(repair: number, name?: string): string {
 /** Durably renames the chosen files of both folders. After a crash, a call with the same number completes it. */
 export function setAside(
   disk: Disk,
-  { dataDirectory, logDirectory }: HistoryDirectories,
+  { dataDirectory, logDirectory }: LedgerDirectories,
   repair: { readonly number: number; readonly isChosen: (name: string) => boolean },
   done: Done,
 ): void {

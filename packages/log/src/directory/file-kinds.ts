@@ -8,8 +8,8 @@ export interface FileKind {
   readonly folder: string
   /** The groups `zxid`, `last` and `repair` become the fields of a listed file. */
   readonly name: RegExp
-  /** Whether it would be wrong beside another history. The journal compares digests by itself, and the tools rewrite the engine's state. */
-  readonly isHistory: boolean
+  /** Whether it would be wrong beside another ledger. The journal compares digests by itself, and the tools rewrite the engine's state. */
+  readonly isLedger: boolean
   /**
    * `rule`: it is retained until removal.ts gives it up. `writer`: it goes only as a step of the operation that replaces it.
    * `operator`: no server removes it.
@@ -20,7 +20,7 @@ export interface FileKind {
 type Row = readonly [
   volume: FileKind['volume'],
   folder: string,
-  belongsTo: 'history' | 'server',
+  belongsTo: 'ledger' | 'server',
   removedBy: FileKind['removedBy'],
   name: string,
 ]
@@ -28,43 +28,43 @@ type Row = readonly [
 /** The first row that matches counts. Space that several files share through hard links belongs to the earliest row. */
 // prettier-ignore
 const rows = {
-  partitionGuard:   ['both', 'version-2',     'server',  'writer',   'log.1fffffffffffff'],
-  log:              ['log',  'version-2',     'history', 'rule',     'log.ZXID'],
+  partitionGuard:   ['both', 'version-2',     'server', 'writer',   'log.1fffffffffffff'],
+  log:              ['log',  'version-2',     'ledger', 'rule',     'log.ZXID'],
   /** Also the marker of a checkpoint. */
-  snapshot:         ['data', 'version-2',     'history', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
-  database:         ['data', 'store/current', 'history', 'writer',   'db'],
-  checkpoint:       ['data', 'store/current', 'history', 'rule',     'checkpoint.ZXID'],
-  otherStore:       ['data', 'store',         'history', 'writer',   'tree.[0-9]+(.new)?'],
-  received:         ['data', 'version-2',     'history', 'writer',   'received.ZXID'],
-  staged:           ['data', 'version-2',     'server',  'writer',   'restore.ZXID'],
-  engineState:      ['data', 'version-2',     'server',  'writer',   'currentEpoch|acceptedEpoch|consensusState|restored'],
-  evidence:         ['data', 'version-2',     'history', 'writer',   'durableMark|acceptedLoss.json|discarded|repair.json|checkStore'],
-  journal:          ['data', 'changes',       'server',  'rule',     '(segment|values).ZXID(.tmp)?'],
-  export:           ['data', 'export',        'history', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
-  repairCounter:    ['data', 'version-2',     'server',  'rule',     'damaged.REPAIR'],
-  damagedLog:       ['log',  'version-2',     'server',  'rule',     'damaged.REPAIR.log.*'],
-  damagedSnapshot:  ['data', 'version-2',     'server',  'rule',     'damaged.REPAIR.snapshot.*'],
-  damagedStore:     ['data', 'store',         'server',  'rule',     'damaged.REPAIR'],
-  undoLog:          ['log',  'undo-1',        'history', 'rule',     'log.ZXID(-LAST)?'],
-  undoSnapshot:     ['data', 'undo-1',        'history', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
-  undoCheckpoint:   ['data', 'undo-1',        'history', 'rule',     'checkpoint.ZXID'],
-  inheritedLog:     ['log',  'inherited',     'server',  'rule',     'log.ZXID'],
-  inheritedSnapshot:['data', 'inherited',     'server',  'rule',     'snapshot.ZXID(.gz|.snappy)?'],
-  unfinished:       ['data', 'version-2',     'server',  'rule',     'snapshot.*.tmp'],
-  unfinishedExport: ['data', 'export',        'server',  'rule',     'snapshot.*.tmp'],
-  trash:            ['data', 'store',         'server',  'rule',     'trash.*'],
-  layout:           ['data', 'version-2',     'server',  'writer',   '(partitions|conversion).json'],
-  temporary:        ['both', 'version-2',     'server',  'writer',   '*.tmp'],
-  replaced:         ['both', 'version-2',     'server',  'operator', 'replaced-[0-9]+|damaged.REPAIR.*'],
-  replacedFolder:   ['both', '',              'server',  'operator', 'damaged.REPAIR.(store|undo-1|export)'],
-  groups:           ['both', '',              'server',  'writer',   'groups'],
-  identity:         ['data', '',              'server',  'writer',   'myid|initialize|layout|membership*|identity.json|second-ensemble|quorate.(lastlog|shadow)'],
-  secret:           ['data', '',              'server',  'writer',   'admin-password|(session-secret|peer-proof).json'],
-  backupRecord:     ['data', 'version-2',     'server',  'writer',   'backups.json'],
-  auditLog:         ['data', '',              'server',  'writer',   'zookeeper_audit.log*'],
-  scratch:          ['both', '',              'server',  'writer',   'quorate.(lock|probe)|accept-loss|recover-log|restore-scratch-*|*.tmp'],
-  retired:          ['both', '',              'server',  'writer',   'retired'],
-  recovery:         ['data', '',              'server',  'operator', 'recover-[0-9]+'],
+  snapshot:         ['data', 'version-2',     'ledger', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
+  database:         ['data', 'store/current', 'ledger', 'writer',   'db'],
+  checkpoint:       ['data', 'store/current', 'ledger', 'rule',     'checkpoint.ZXID'],
+  otherStore:       ['data', 'store',         'ledger', 'writer',   'tree.[0-9]+(.new)?'],
+  received:         ['data', 'version-2',     'ledger', 'writer',   'received.ZXID'],
+  staged:           ['data', 'version-2',     'server', 'writer',   'restore.ZXID'],
+  engineState:      ['data', 'version-2',     'server', 'writer',   'currentEpoch|acceptedEpoch|consensusState|restored'],
+  evidence:         ['data', 'version-2',     'ledger', 'writer',   'durableMark|acceptedLoss.json|discarded|repair.json|checkStore'],
+  journal:          ['data', 'changes',       'server', 'rule',     '(segment|values).ZXID(.tmp)?'],
+  export:           ['data', 'export',        'ledger', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
+  repairCounter:    ['data', 'version-2',     'server', 'rule',     'damaged.REPAIR'],
+  damagedLog:       ['log',  'version-2',     'server', 'rule',     'damaged.REPAIR.log.*'],
+  damagedSnapshot:  ['data', 'version-2',     'server', 'rule',     'damaged.REPAIR.snapshot.*'],
+  damagedStore:     ['data', 'store',         'server', 'rule',     'damaged.REPAIR'],
+  undoLog:          ['log',  'undo-1',        'ledger', 'rule',     'log.ZXID(-LAST)?'],
+  undoSnapshot:     ['data', 'undo-1',        'ledger', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
+  undoCheckpoint:   ['data', 'undo-1',        'ledger', 'rule',     'checkpoint.ZXID'],
+  inheritedLog:     ['log',  'inherited',     'server', 'rule',     'log.ZXID'],
+  inheritedSnapshot:['data', 'inherited',     'server', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
+  unfinished:       ['data', 'version-2',     'server', 'rule',     'snapshot.*.tmp'],
+  unfinishedExport: ['data', 'export',        'server', 'rule',     'snapshot.*.tmp'],
+  trash:            ['data', 'store',         'server', 'rule',     'trash.*'],
+  layout:           ['data', 'version-2',     'server', 'writer',   '(partitions|conversion).json'],
+  temporary:        ['both', 'version-2',     'server', 'writer',   '*.tmp'],
+  replaced:         ['both', 'version-2',     'server', 'operator', 'replaced-[0-9]+|damaged.REPAIR.*'],
+  replacedFolder:   ['both', '',              'server', 'operator', 'damaged.REPAIR.(store|undo-1|export)'],
+  groups:           ['both', '',              'server', 'writer',   'groups'],
+  identity:         ['data', '',              'server', 'writer',   'myid|initialize|layout|membership*|identity.json|second-ensemble|quorate.(lastlog|shadow)'],
+  secret:           ['data', '',              'server', 'writer',   'admin-password|(session-secret|peer-proof).json'],
+  backupRecord:     ['data', 'version-2',     'server', 'writer',   'backups.json'],
+  auditLog:         ['data', '',              'server', 'writer',   'zookeeper_audit.log*'],
+  scratch:          ['both', '',              'server', 'writer',   'quorate.(lock|probe)|accept-loss|recover-log|restore-scratch-*|*.tmp'],
+  retired:          ['both', '',              'server', 'writer',   'retired'],
+  recovery:         ['data', '',              'server', 'operator', 'recover-[0-9]+'],
 } as const
 
 export type KindName = keyof typeof rows
@@ -80,8 +80,8 @@ function kindOf([volume, folder, belongsTo, removedBy, name]: Row): FileKind {
     .replaceAll('*', '.*')
     .replaceAll(/ZXID|LAST/g, (word) => `(?<${word.toLowerCase()}>[0-9a-fA-F]{1,16})`)
     .replace('REPAIR', '(?<repair>[0-9]{1,9})')
-  const isHistory = belongsTo === 'history'
-  return { volume, folder, name: new RegExp(`^(${pattern})$`), isHistory, removedBy }
+  const isLedger = belongsTo === 'ledger'
+  return { volume, folder, name: new RegExp(`^(${pattern})$`), isLedger, removedBy }
 }
 
 export function folderOf(kind: KindName, directory: string): string {

@@ -6,7 +6,7 @@ import { isSuccessor } from '../txn-log/log-format.ts'
 import type { ReplicaPlaces } from './inventory.ts'
 
 /**
- * Whether transactions are missing between two records. A file must continue the history with the next counter or a later epoch.
+ * Whether transactions are missing between two records. A file must continue the ledger with the next counter or a later epoch.
  * @param expectedZxids are known to have been stored. Only they reveal that the last records of an epoch are missing.
  */
 export function isLogGap(

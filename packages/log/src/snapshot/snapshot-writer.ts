@@ -116,7 +116,7 @@ export class SnapshotWriter {
 
   /**
    * Prevents the rename to the final name, even by a step in flight, because the snapshot's contents are about to be dropped from the
-   * history. The caller must abort the writer once that step has finished, and wait for a rename that the disk's background has
+   * ledger. The caller must abort the writer once that step has finished, and wait for a rename that the disk's background has
    * already begun.
    */
   revoke(): void {

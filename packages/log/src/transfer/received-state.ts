@@ -1,11 +1,11 @@
 /**
- * Replaces this server's entire history with a snapshot received from the leader.
+ * Replaces this server's entire ledger with a snapshot received from the leader.
  *
- * All other history is removed, because a log with a gap must never be sent to another server (ZOOKEEPER-2846), and because a newer
- * snapshot from a discarded history must not be chosen at the next start (ZOOKEEPER-1549). This takes several steps, and a crash between
- * them must neither lose acknowledged transactions nor mix the two histories. Therefore:
+ * All other ledger is removed, because a log with a gap must never be sent to another server (ZOOKEEPER-2846), and because a newer
+ * snapshot from a discarded ledger must not be chosen at the next start (ZOOKEEPER-1549). This takes several steps, and a crash between
+ * them must neither lose acknowledged transactions nor mix the two ledgers. Therefore:
  *
- * 1. The state is made durable as `received.<hex zxid>` before anything else is touched. From then on, that file is the history.
+ * 1. The state is made durable as `received.<hex zxid>` before anything else is touched. From then on, that file is the ledger.
  * 2. Each start finishes the remaining steps for such a file before it looks for a snapshot. The file is renamed to a snapshot once no
  *    other snapshot or log is left.
  */
@@ -23,7 +23,7 @@ import { LogError } from '../log-error.ts'
 import { markerFormat } from '../recovery/checkpoint-marker.ts'
 
 /** The version-2 folders. */
-export interface HistoryDirectories {
+export interface LedgerDirectories {
   readonly dataDirectory: string
   readonly logDirectory: string
   /** Whether the store that a received checkpoint marker stands for is known to be the current one. Default false. */
@@ -32,10 +32,10 @@ export interface HistoryDirectories {
 
 const prefix = 'received.'
 
-/** The point of no return: replaces the history with the durable file `temporary`, a complete snapshot at `zxid`. */
+/** The point of no return: replaces the ledger with the durable file `temporary`, a complete snapshot at `zxid`. */
 export function adoptReceivedState(
   disk: Disk,
-  directories: HistoryDirectories,
+  directories: LedgerDirectories,
   state: { readonly temporary: string; readonly zxid: Zxid },
   done: Done,
 ): void {
@@ -50,7 +50,7 @@ export function adoptReceivedState(
   )
 }
 
-/** The file that will replace the history at the next start, if an {@link adoptReceivedState} was interrupted. */
+/** The file that will replace the ledger at the next start, if an {@link adoptReceivedState} was interrupted. */
 export function pendingReceivedState(disk: Disk, dataDirectory: string): DataFile | undefined {
   for (const name of disk.list(dataDirectory)) {
     const zxid = receivedZxid(name)
@@ -60,12 +60,12 @@ export function pendingReceivedState(disk: Disk, dataDirectory: string): DataFil
 }
 
 /** Completes an interrupted {@link adoptReceivedState}, if there is one. Like any {@link Step}, it may throw. */
-export function finishReceivedState(disk: Disk, directories: HistoryDirectories, done: Done): void {
+export function finishReceivedState(disk: Disk, directories: LedgerDirectories, done: Done): void {
   const { dataDirectory, logDirectory } = directories
   const received = pendingReceivedState(disk, dataDirectory)
   if (received === undefined) return done()
   if (directories.hasReceivedStore !== true) refuseReceivedStore(disk, received)
-  // Newest first: after a crash, a version that ignores the received file finds a shorter history, not one with a gap.
+  // Newest first: after a crash, a version that ignores the received file finds a shorter ledger, not one with a gap.
   const logs = listLogs(disk, logDirectory).toReversed()
   // An election waits for each fsync, so the removals in one directory share theirs.
   const [separate, shared] = logDirectory === dataDirectory ? [[], logs] : [logs, []]

@@ -4,7 +4,7 @@
  * Apache ZooKeeper followers write such logs. When a synchronisation is interrupted, transactions reach the log but not the in-memory state
  * (ZOOKEEPER-4541, ZOOKEEPER-4712), and the next leader sends them again. Apache ZooKeeper replays both copies. The second copy changes
  * nothing, because all records between the two are repeated too, so it is skipped. A different record with a zxid that was already read
- * means that the history has forked, and is rejected.
+ * means that the ledger has forked, and is rejected.
  *
  * The follower can start a new file at any point of a repetition, and names it after its first record. So the first copy can be in any
  * earlier file, and the order of the names can differ from the order in which the files were written.

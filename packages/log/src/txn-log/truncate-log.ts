@@ -1,9 +1,9 @@
 /**
- * Truncates a server's history to a zxid, as a leader requests with TRUNC. Removes every later record, and every snapshot that contains
+ * Truncates a server's ledger to a zxid, as a leader requests with TRUNC. Removes every later record, and every snapshot that contains
  * one.
  *
- * 1. Nothing is touched unless the history at exactly that zxid can be recovered afterwards.
- * 2. A crash midway leaves a longer history, never one with a gap, because files are removed newest first.
+ * 1. Nothing is touched unless the ledger at exactly that zxid can be recovered afterwards.
+ * 2. A crash midway leaves a longer ledger, never one with a gap, because files are removed newest first.
  *
  * Compatibility: Apache ZooKeeper keeps one record too many if the zxid is not in the log, and does not remove newer snapshots.
  */
@@ -36,7 +36,7 @@ interface Cut {
 
 /**
  * Removes everything after `zxid`. The log must not be open for writing, and the tree must be recovered again afterwards. Passes
- * LOG_TRUNCATE_IMPOSSIBLE to `done` if the history does not contain that zxid, or no snapshot is old enough.
+ * LOG_TRUNCATE_IMPOSSIBLE to `done` if the ledger does not contain that zxid, or no snapshot is old enough.
  */
 export function truncateLog(options: TruncateLogOptions, done: Done): void {
   handOver((handed) => {
@@ -48,7 +48,7 @@ export function truncateLog(options: TruncateLogOptions, done: Done): void {
 
 /**
  * Like {@link truncateLog}, for records that no snapshot contains because they were never applied. It reads only the end of the log.
- * @param options `zxid` must be in the history, with at least one record after it
+ * @param options `zxid` must be in the ledger, with at least one record after it
  * @param backgroundDisk shows the same files, for the search
  */
 export function truncateLogTail(

@@ -28,8 +28,8 @@ const calm: Situation = {
 const short = (shortage: Partial<Shortage> = {}): Partial<Situation> => ({
   shortages: [{ volume: 'data', bytesMin: 1, urgency: 'critical', ...shortage }],
 })
-const history = 'snapshot.2 snapshot.3 snapshot.4 snapshot.5 log.2 log.3 log.4 log.5'
-const usual = `${history} undo-1/snapshot.0 undo-1/log.1 changes/segment.1 damaged.1.snapshot.1 snapshot.6.tmp notes.txt`
+const ledger = 'snapshot.2 snapshot.3 snapshot.4 snapshot.5 log.2 log.3 log.4 log.5'
+const usual = `${ledger} undo-1/snapshot.0 undo-1/log.1 changes/segment.1 damaged.1.snapshot.1 snapshot.6.tmp notes.txt`
 
 /** Follows the rule to its end, with files of one byte. */
 function removed(names: string, situation: Partial<Situation>): string {
@@ -59,7 +59,7 @@ const undo = 'log.1 snapshot.0'
 const allButTwo = `${expired}, ${undo}, snapshot.3 log.3, damaged.1.snapshot.1`
 const off = { retention: { ...retention, purgeIntervalMs: 0 } }
 const repairs = 'damaged.1.log.1 damaged.2.log.1 damaged.3.log.1 damaged.4 damaged.5'
-const stored = `${history} store/tree.1/checkpoint.3 store/tree.1/checkpoint.4 store/tree.2/checkpoint.5 store/tree.2.new`
+const stored = `${ledger} store/tree.1/checkpoint.3 store/tree.1/checkpoint.4 store/tree.2/checkpoint.5 store/tree.2.new`
 const inherited = ['snapshot.0', 'snapshot.1', 'log.0', 'log.1']
   .map((name) => `inherited/${name}`)
   .join(' ')
@@ -83,9 +83,9 @@ const rows: [what: string, situation: Partial<Situation>, expected: string, file
   ['a purge takes the logs that a backup has archived', { isPurgeDue: true, archivedZxid: 3 }, expired],
   ['a shortage takes unarchived logs after the files for an undo', { ...onBoth, archivedZxid: 2 }, `snapshot.2, ${undo}, log.2`],
   ['unarchived logs do not fill the volume without early purging', { ...onBoth, ...scheduled, isPurgeDue: true, archivedZxid: 2 }, `snapshot.2, ${undo}, log.2`],
-  ['a default purge keeps inherited files', { isPurgeDue: true }, expired, `${history} ${inherited}`],
+  ['a default purge keeps inherited files', { isPurgeDue: true }, expired, `${ledger} ${inherited}`],
   ['a requested purge takes inherited files', { retention: { ...retention, isPurgeRequested: true } }, 'snapshot.0 snapshot.1 log.0 log.1', inherited],
-  ['a shortage takes the oldest inherited files first, before retained ones', short({ urgency: 'own' }), `${expired}, snapshot.0 log.0, snapshot.1 log.1, snapshot.3 log.3`, `${history} ${inherited}`],
+  ['a shortage takes the oldest inherited files first, before retained ones', short({ urgency: 'own' }), `${expired}, snapshot.0 log.0, snapshot.1 log.1, snapshot.3 log.3`, `${ledger} ${inherited}`],
   ['without purging, inherited files stay in a shortage', { ...short(), ...off }, '', inherited],
   ['a damaged member keeps inherited files', { ...short(), data: 'damaged', activity: 'stopped' }, '', inherited],
   ['a shortage takes the least valuable first', short({ urgency: 'own' }), allButTwo],
@@ -95,7 +95,7 @@ const rows: [what: string, situation: Partial<Situation>, expected: string, file
   ['nothing goes for a shortage that it cannot end', short({ bytesMin: 6 }), ''],
   ['a shortage that it can just end counts', short({ bytesMin: 5 }), expired],
   ['a full log volume costs no file that frees only the other', short({ volume: 'log', bytesMin: 0 }), '', 'snapshot.1 snapshot.2 log.1 damaged.1.snapshot.1'],
-  ['logs with values of the journal go last', { ...short({ volume: 'log' }), lentZxid: 2 }, 'snapshot.2, snapshot.3, snapshot.4, log.2 log.3 log.4', history],
+  ['logs with values of the journal go last', { ...short({ volume: 'log' }), lentZxid: 2 }, 'snapshot.2, snapshot.3, snapshot.4, log.2 log.3 log.4', ledger],
   ['without purging, only derived files go', { ...short(), ...off, isPurgeDue: true }, undo],
   ['without early purging, only derived files go', { ...short(), retention: { ...retention, purgeSizeBytes: 0 } }, undo],
   ['a damaged member without a leader keeps everything', { ...short(), data: 'damaged', isPurgeDue: true, ownZxidMax: 0 }, ''],

@@ -1,4 +1,4 @@
-/** Log, snapshots, purge and recovery together: after any crashes, the history includes everything that was acknowledged. */
+/** Log, snapshots, purge and recovery together: after any crashes, the ledger includes everything that was acknowledged. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'

@@ -33,8 +33,8 @@ export function observingTerms(driver: ServerDriver, observer: TermObserver): Se
         observer.termEnded()
       },
     },
-    get historyObserver() {
-      return driver.historyObserver
+    get ledgerObserver() {
+      return driver.ledgerObserver
     },
     get isShortOfSpace() {
       return driver.isShortOfSpace

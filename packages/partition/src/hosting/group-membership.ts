@@ -3,7 +3,7 @@
  * the root group's membership.
  *
  * 1. A replica without data votes from the start only if its group has never had a leader. Any other replica starts as an observer,
- *    and learns its role from a leader that has given it the group's history. So empty replicas cannot form a majority.
+ *    and learns its role from a leader that has given it the group's ledger. So empty replicas cannot form a majority.
  */
 import { type Membership, membershipOf } from '@quorate/consensus/quorum/membership'
 import { parseServerLine } from '@quorate/consensus/quorum/server-line'

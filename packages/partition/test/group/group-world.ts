@@ -71,7 +71,7 @@ export class GroupWorld extends VirtualEnvironment {
             return 1_700_000_000_000 + clock.nowMs
           },
           termObserver: undefined,
-          historyObserver: undefined,
+          ledgerObserver: undefined,
           alignedDelayMs: undefined,
           isShortOfSpace: false,
           after: (delayMs, run) => this.after(delayMs, run),

@@ -49,8 +49,8 @@ export const PeerCapability = {
    * announces that it sends it to the observers that accept it.
    */
   fencesMoves: 32,
-  /** A learner that is ahead of its prospective leader answers FETCHHISTORY with SNAP and NEWLEADER. */
-  sendsHistory: 64,
+  /** A learner that is ahead of its prospective leader answers FETCHLEDGER with SNAP and NEWLEADER. */
+  sendsLedger: 64,
   /**
    * The server follows reconfigurations. If both sides announce it, an observer acknowledges what it has logged, and is sent proposals
    * from the moment when a reconfiguration that makes it a voter is proposed.

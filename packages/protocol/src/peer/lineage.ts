@@ -1,5 +1,5 @@
 /**
- * What a server says about its history, so that a peer can tell whether the two continue each other (ADR 95). Zxids alone cannot show that,
+ * What a server says about its ledger, so that a peer can tell whether the two continue each other (ADR 95). Zxids alone cannot show that,
  * because servers that have lost their data use them again.
  *
  *     lineage = long lastZxid · long committedZxid · boolean hasCommits · int chosenEpoch · vector<run>
@@ -13,9 +13,9 @@ import { JuteReader } from '../jute/jute-reader.ts'
 import type { Zxid } from '../txn/zxid.ts'
 
 /** The transactions that one leader wrote in its epoch, or a standalone server between a start and a stop. */
-export interface HistoryRun {
+export interface LedgerRun {
   readonly firstZxid: Zxid
-  /** The zxid before the run: 0 if the history begins with it, and −1 if it is unknown. */
+  /** The zxid before the run: 0 if the ledger begins with it, and −1 if it is unknown. */
   readonly previousZxid: Zxid
   /** The time of its first transaction that has one, which identifies the run. 0 if it is unknown. */
   readonly timeMs: number
@@ -27,15 +27,15 @@ export interface Lineage {
   readonly committedZxid: Zxid
   /** Whether any transaction is known to be committed. The files of Apache ZooKeeper show that, but not which one. */
   readonly hasCommits: boolean
-  /** An operator has chosen this history over any whose commits end before this epoch. 0 if none has. */
+  /** An operator has chosen this ledger over any whose commits end before this epoch. 0 if none has. */
   readonly chosenEpoch: number
   /** The oldest and the newest of the known runs, in ascending order. */
-  readonly runs: readonly HistoryRun[]
+  readonly runs: readonly LedgerRun[]
 }
 
 /** The most runs in a lineage. With these, it fits into the first packet of a connection and into the file `durableMark`. */
 export const runCountMax = 12
-/** So many of them are the oldest that are known, which tell histories of different origins apart however long they grow. */
+/** So many of them are the oldest that are known, which tell ledgers of different origins apart however long they grow. */
 export const oldestRunCount = 2
 
 export const lineageCodec: Codec<Lineage> = record({

@@ -33,7 +33,7 @@ export interface Notification {
   readonly config: string | undefined
   /** Bits of `PeerCapability`. Apache ZooKeeper and earlier releases send none, and ignore them. */
   readonly capabilities?: number
-  /** The sender's own history, whichever server it votes for. */
+  /** The sender's own ledger, whichever server it votes for. */
   readonly lineage?: Lineage | undefined
 }
 

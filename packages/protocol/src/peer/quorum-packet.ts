@@ -34,8 +34,8 @@ export const PacketType = {
   informAndActivate: 19,
   /** Quorate extension: sent only to learners that announced PeerCapability.fencesMoves. */
   sessionMoved: 600,
-  /** Quorate extension: asks a learner that announced PeerCapability.sendsHistory for its history. */
-  fetchHistory: 601,
+  /** Quorate extension: asks a learner that announced PeerCapability.sendsLedger for its ledger. */
+  fetchLedger: 601,
   /** Quorate extension: sent in both directions if both sides announced PeerCapability.heartbeats. It is not answered. */
   heartbeat: 602,
   /** Quorate extension: the zxid field is the ID of the next leader. Sent only to learners that announced PeerCapability.followsSuccessor. */

@@ -2,23 +2,23 @@
 import type { Engine } from '@quorate/consensus/engine/engine'
 import type { Term } from '@quorate/consensus/engine/terms'
 import type { ClientConnection } from '../connection/client-connection.ts'
-import type { DiskHistory } from '../persistence/disk-history.ts'
-import type { ReplicaHistory } from '../persistence/member-history.ts'
+import type { DiskLedger } from '../persistence/disk-ledger.ts'
+import type { ReplicaLedger } from '../persistence/member-ledger.ts'
 import type { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 
 export interface Deployment {
   readonly isStandalone: boolean
-  readonly history: ReplicaHistory
-  /** Undefined if the history is in memory only. */
+  readonly ledger: ReplicaLedger
+  /** Undefined if the ledger is in memory only. */
   readonly snapshots: PeriodicSnapshots | undefined
-  /** Undefined if the history is in memory only. */
-  readonly repair: DiskHistory['repair'] | undefined
+  /** Undefined if the ledger is in memory only. */
+  readonly repair: DiskLedger['repair'] | undefined
   /** Whether other servers can replace this one's data. */
   readonly canRepair?: boolean
-  /** See `DiskHistory.condemn`. */
+  /** See `DiskLedger.condemn`. */
   condemn?(reason: string, done: () => void): void
   /**
-   * Called when the history is loaded, and again after it has been condemned.
+   * Called when the ledger is loaded, and again after it has been condemned.
    * @throws EngineError if the engine refuses the data directory or the configuration
    */
   createEngine(): Engine

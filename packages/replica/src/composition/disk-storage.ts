@@ -1,15 +1,15 @@
-/** Where a replica keeps its history, and how that history reports to the driver. */
+/** Where a replica keeps its ledger, and how that ledger reports to the driver. */
 import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { RecoveryReport } from '@quorate/log/recovery/recovery'
 import { LoadProgressReporter } from '@quorate/log/recovery/sliced-load'
-import type { DiskHistoryOptions } from '../persistence/disk-history-options.ts'
+import type { DiskLedgerOptions } from '../persistence/disk-ledger-options.ts'
 import { ChangeJournal } from '../change-journal/change-journal.ts'
 import { type JournalSettings, journalSettingsOf } from '../change-journal/journal-settings.ts'
 import type { TermHost } from './term-host.ts'
 
 /** How the log and the snapshots are written and read. */
-export type HistorySettings = Pick<
-  DiskHistoryOptions,
+export type LedgerSettings = Pick<
+  DiskLedgerOptions,
   | 'treeOptions'
   | 'logOptions'
   | 'snapshotOptions'
@@ -25,8 +25,8 @@ export type HistorySettings = Pick<
   readonly journal?: Partial<JournalSettings> | undefined
 }
 
-export type DiskStorage = HistorySettings &
-  Pick<DiskHistoryOptions, 'disk' | 'backgroundDisk' | 'dataDirectory' | 'logDirectory'>
+export type DiskStorage = LedgerSettings &
+  Pick<DiskLedgerOptions, 'disk' | 'backgroundDisk' | 'dataDirectory' | 'logDirectory'>
 
 const codeByReportType: Record<RecoveryReport['type'], LogCode> = {
   tailCut: 'LOG_TAIL_CUT',
@@ -48,12 +48,12 @@ export function changeJournalOf(
   return new ChangeJournal({ settings, disk, dataDirectory, driver, group })
 }
 
-/** The history options that do not depend on the deployment. */
-export function historyOptionsOf(
+/** The ledger options that do not depend on the deployment. */
+export function ledgerOptionsOf(
   storage: DiskStorage,
   terms: TermHost,
   changeJournal: ChangeJournal | undefined,
-): Omit<DiskHistoryOptions, 'membershipWrites' | 'recentCountMax' | 'failed'> {
+): Omit<DiskLedgerOptions, 'membershipWrites' | 'recentCountMax' | 'failed'> {
   const { driver, options } = terms
   const progress = new LoadProgressReporter((event) => driver.report(event))
   return {
@@ -68,9 +68,9 @@ export function historyOptionsOf(
       },
     },
     changeJournal,
-    observer: driver.historyObserver,
+    observer: driver.ledgerObserver,
     after: (delayMs, run) => driver.after(delayMs, run),
-    abortSnapshot: () => terms.historyChanges(),
+    abortSnapshot: () => terms.ledgerChanges(),
     applied: (proposal) => terms.appliedBetweenTerms(proposal),
     reported: ({ type, file, offset, reason }) => {
       driver.report({

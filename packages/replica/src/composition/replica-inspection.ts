@@ -7,7 +7,7 @@ import { noRefusals } from '../access/refusals.ts'
 import { type AdmissionView, noTraffic } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { frontMetrics, type FrontStats } from '../front/front-stats.ts'
-import { DiskHistory } from '../persistence/disk-history.ts'
+import { DiskLedger } from '../persistence/disk-ledger.ts'
 import { fetchLogPage, type LogCursor, type LogPage } from '../persistence/log-page.ts'
 import { type KeeperFlags, keeperFlags } from '../keeper/keeper-flags.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
@@ -62,14 +62,14 @@ export class ReplicaInspection {
    */
   readLog(after: LogCursor, done: (page: LogPage | undefined) => void, started?: () => void): void {
     const terms = this.#terms
-    const { history } = terms.deployment
-    if (!(history instanceof DiskHistory)) return done(undefined)
+    const { ledger } = terms.deployment
+    if (!(ledger instanceof DiskLedger)) return done(undefined)
     const read = (): void => {
       if (this.#logReadCount === logReadCountMax) return done(undefined)
       this.#logReadCount++
       started?.()
-      const range = { after, committedZxid: terms.tree.lastZxid, durableZxid: history.durableZxid }
-      fetchLogPage(history.backgroundFiles, range, (page) => {
+      const range = { after, committedZxid: terms.tree.lastZxid, durableZxid: ledger.durableZxid }
+      fetchLogPage(ledger.backgroundFiles, range, (page) => {
         this.#logReadCount--
         done(page)
       })
@@ -161,8 +161,8 @@ export class ReplicaInspection {
 
   /** The last transaction in the log, which may be uncommitted. */
   get lastLoggedZxid(): Zxid {
-    const { history } = this.#terms.deployment
-    return (history instanceof DiskHistory ? history : history.tree).lastZxid
+    const { ledger } = this.#terms.deployment
+    return (ledger instanceof DiskLedger ? ledger : ledger.tree).lastZxid
   }
 
   /** At most half a tick old. */
@@ -173,7 +173,7 @@ export class ReplicaInspection {
   /** The replica calls it every half tick. */
   sampleProgress({ learners }: EngineStatus): void {
     const { deployment, driver, isInTerm, tree } = this.#terms
-    const disk = deployment.history instanceof DiskHistory ? deployment.history : undefined
+    const disk = deployment.ledger instanceof DiskLedger ? deployment.ledger : undefined
     this.#progress.sample({
       nowMs: driver.monotonicMs,
       logStep: disk?.logStep,

@@ -16,8 +16,8 @@ import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import type { Tree } from '@quorate/tree/tree'
 import type { ReplicaReport } from '../driver-port.ts'
 
-/** Is notified of every step of a replica's history. Bytes are valid during the call. */
-export interface HistoryObserver {
+/** Is notified of every step of a replica's ledger. Bytes are valid during the call. */
+export interface LedgerObserver {
   /** Whether `applied` is skipped for replayed transactions, which a load must otherwise keep in memory until it ends. */
   readonly ignoresReplay: boolean
   /** A load has just replayed this transaction. The load may still fail, or start again from an earlier checkpoint. */
@@ -50,7 +50,7 @@ export interface TermObserver {
 /** What every replica needs of its driver. */
 export interface ServerDriver<Code extends string = string> {
   readonly termObserver: TermObserver | undefined
-  readonly historyObserver: HistoryObserver | undefined
+  readonly ledgerObserver: LedgerObserver | undefined
   /** Whole milliseconds on a clock that is not tied to the time of day. */
   readonly monotonicMs: number
   /** Milliseconds since 1970. */
@@ -100,7 +100,7 @@ export interface PeerDriver {
   /** Connects to a port of another server. A connection may be idle for days, so the driver enables TCP keep-alive. */
   readonly dial: EnginePorts['dial']
   /**
-   * Opens a link that ends in `ServerReplica.acceptChanges` of another member. Without it, this server's history of changes starts again
+   * Opens a link that ends in `ServerReplica.acceptChanges` of another member. Without it, this server's ledger of changes starts again
    * after each snapshot from the leader, and shows only the writers that were its own clients.
    */
   readonly dialChanges?: ((serverId: number, listener: DialListener) => Dialling) | undefined

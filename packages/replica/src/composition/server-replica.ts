@@ -1,8 +1,8 @@
 /**
- * One server without I/O: a history, a consensus engine, and the service for its clients. A standalone server and a member of an ensemble
+ * One server without I/O: a ledger, a consensus engine, and the service for its clients. A standalone server and a member of an ensemble
  * are the same replica with different engines. The driver's calls into it never overlap, except for `keepAlive`.
  *
- * 1. The engine is created after the history is loaded, and replaced only for a repair.
+ * 1. The engine is created after the ledger is loaded, and replaced only for a repair.
  * 2. After `stop` the replica takes no new input, and starts no new service.
  */
 import type { Engine, EngineStatus, PeerPort } from '@quorate/consensus/engine/engine'
@@ -17,9 +17,9 @@ import type { Tree } from '@quorate/tree/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
 import type { FileUpkeep } from '../persistence/damage/file-upkeep.ts'
-import type { Damage } from '../persistence/damage/history-repair.ts'
-import { DiskHistory } from '../persistence/disk-history.ts'
-import type { StandaloneHistory } from '../persistence/member-history.ts'
+import type { Damage } from '../persistence/damage/ledger-repair.ts'
+import { DiskLedger } from '../persistence/disk-ledger.ts'
+import type { StandaloneLedger } from '../persistence/member-ledger.ts'
 import type { SaveState } from '../persistence/periodic-snapshots.ts'
 import type { StoreStatus } from '../persistence/stored/store-options.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
@@ -46,7 +46,7 @@ export type ServerReplicaParts = {
   readonly isDiskless?: boolean
 } & (
   | { readonly storage: DiskStorage; readonly ensemble: EnsembleParts | undefined }
-  | { readonly storage: DiskStorage | StandaloneHistory; readonly ensemble?: undefined }
+  | { readonly storage: DiskStorage | StandaloneLedger; readonly ensemble?: undefined }
 )
 
 export class ServerReplica {
@@ -137,15 +137,15 @@ export class ServerReplica {
     return this.terms.changeJournal
   }
 
-  /** Undefined if the history is in memory only. */
+  /** Undefined if the ledger is in memory only. */
   get upkeep(): FileUpkeep | undefined {
-    const { history } = this.#deployment
-    return history instanceof DiskHistory ? history.upkeep : undefined
+    const { ledger } = this.#deployment
+    return ledger instanceof DiskLedger ? ledger.upkeep : undefined
   }
 
   /** The transactions that the last load replayed from the log. A member whose disk is full does not count them. */
   get replayedCount(): number {
-    return this.#deployment.history.replayed?.replayedCount ?? 0
+    return this.#deployment.ledger.replayed?.replayedCount ?? 0
   }
 
   /** Set while this member distrusts its data. It then neither votes nor serves, and waits for a leader to repair it. */
@@ -181,7 +181,7 @@ export class ServerReplica {
     return true
   }
 
-  /** Undefined until the history is loaded. */
+  /** Undefined until the ledger is loaded. */
   engineStatus(): EngineStatus | undefined {
     const status = this.#engine?.status()
     const { isLogStalled } = this.inspection.progress
@@ -196,7 +196,7 @@ export class ServerReplica {
 
   /** Undefined unless the tree is kept in a store, and that store is open. */
   storeStatus(): StoreStatus | undefined {
-    return this.#deployment.history.storeStatus()
+    return this.#deployment.ledger.storeStatus()
   }
 
   /** See {@link Engine.transferLeadership}. */
@@ -251,9 +251,9 @@ export class ServerReplica {
    * Like {@link requestSnapshot}, but nothing is written. The caller must close the image, because no other opens until then.
    */
   requestImage(ready: (image: SnapshotImage | undefined) => void): void {
-    const { snapshots, history } = this.#deployment
+    const { snapshots, ledger } = this.#deployment
     if (snapshots === undefined || !this.#isCommitted) return ready(undefined)
-    history.openImage((image) => {
+    ledger.openImage((image) => {
       if (this.#isCommitted) return ready(image)
       image.close()
       ready(undefined)
@@ -277,12 +277,12 @@ export class ServerReplica {
   }
 
   /**
-   * Loads the history and starts the engine. When `done` is called, a standalone server is serving and a member is looking for a
+   * Loads the ledger and starts the engine. When `done` is called, a standalone server is serving and a member is looking for a
    * leader. On a failure the driver's `failed` is called instead.
    */
   start(done: () => void): void {
     const deployment = this.#deployment
-    deployment.history.start(() => {
+    deployment.ledger.start(() => {
       if (this.#isStopped) return
       assertInvariant(this.#engine === undefined, 'a replica is started once')
       deployment.snapshots?.started()
@@ -313,7 +313,7 @@ export class ServerReplica {
 
   /** After a failure: calls `done` once no log write is in flight, so that another instance can recover the log. */
   whenLogIdle(done: () => void): void {
-    this.#deployment.history.whenLogIdle(done)
+    this.#deployment.ledger.whenLogIdle(done)
   }
 
   /** A server has connected to one of the peer ports. One that comes too early or too late is disconnected, and tries again. */
@@ -377,7 +377,7 @@ export class ServerReplica {
     this.terms.entered()
     this.terms.service?.ticked()
     this.#deployment.ticked?.(this.#engine)
-    this.#deployment.history.ticked()
+    this.#deployment.ledger.ticked()
     this.terms.changePeers.ticked()
     this.unsaved.review()
     this.terms.digests?.releaseSnapshots()
@@ -389,6 +389,6 @@ export class ServerReplica {
   }
 
   #maintainStore(): void {
-    this.#deployment.history.maintainStore(this.terms.isInTerm)
+    this.#deployment.ledger.maintainStore(this.terms.isInTerm)
   }
 }

@@ -9,53 +9,53 @@ import type { Engine } from '@quorate/consensus/engine/engine'
 import { checkDataEngine } from '@quorate/consensus/engine/hard-state'
 import { CommitDelay } from '@quorate/consensus/parts/log/commit-delay'
 import { StepQueue } from '@quorate/log/disk/steps'
-import { DiskHistory } from '../persistence/disk-history.ts'
-import type { StandaloneHistory } from '../persistence/member-history.ts'
+import { DiskLedger } from '../persistence/disk-ledger.ts'
+import type { StandaloneLedger } from '../persistence/member-ledger.ts'
 import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 import { FullDiskAuthority } from '../roles/full-disk-authority.ts'
 import type { Deployment } from './deployment.ts'
-import { changeJournalOf, type DiskStorage, historyOptionsOf } from './disk-storage.ts'
+import { changeJournalOf, type DiskStorage, ledgerOptionsOf } from './disk-storage.ts'
 import { DriverClock } from './server-driver.ts'
 import type { TermHost } from './term-host.ts'
 
 export class StandaloneDeployment implements Deployment {
   readonly isStandalone = true
-  readonly history: StandaloneHistory
+  readonly ledger: StandaloneLedger
   readonly snapshots: PeriodicSnapshots
   readonly #terms: TermHost
   readonly #isDiskless: boolean
-  /** Absent if the caller has supplied the history, because its driver may have no timers. */
+  /** Absent if the caller has supplied the ledger, because its driver may have no timers. */
   readonly #delay: CommitDelay | undefined
   #isSyncing = false
   #isStartingSync = false
   #drained: (() => void) | undefined
   #closed: (() => void) | undefined
 
-  constructor(terms: TermHost, storage: DiskStorage | StandaloneHistory, isDiskless: boolean) {
+  constructor(terms: TermHost, storage: DiskStorage | StandaloneLedger, isDiskless: boolean) {
     this.#terms = terms
     this.#isDiskless = isDiskless
-    this.history = 'disk' in storage ? this.#openHistory(storage) : storage
+    this.ledger = 'disk' in storage ? this.#openLedger(storage) : storage
     if ('disk' in storage)
       this.#delay = new CommitDelay(new DriverClock(terms.driver), () => terms.requestTurnEnd())
-    this.snapshots = new PeriodicSnapshots(terms.options, terms.driver, this.history, {
+    this.snapshots = new PeriodicSnapshots(terms.options, terms.driver, this.ledger, {
       isAppliedDurable: true,
     })
   }
 
   get repair(): Deployment['repair'] {
-    return this.history instanceof DiskHistory ? this.history.repair : undefined
+    return this.ledger instanceof DiskLedger ? this.ledger.repair : undefined
   }
 
   createEngine(): Engine {
-    const { history } = this
-    checkDataEngine('standalone', history.hardState, history.lastZxid > 0)
+    const { ledger } = this
+    checkDataEngine('standalone', ledger.hardState, ledger.lastZxid > 0)
     const engine = createEngine('standalone', {
       log: {
         get lastZxid() {
-          return history.lastZxid
+          return ledger.lastZxid
         },
         append: (proposal) => {
-          history.append(proposal)
+          ledger.append(proposal)
           this.#delay?.appended(proposal.bytes)
         },
         sync: (done) => this.#sync(engine, done),
@@ -86,15 +86,15 @@ export class StandaloneDeployment implements Deployment {
 
   close(done: () => void): void {
     this.#closed = done
-    this.history.close(done)
+    this.ledger.close(done)
   }
 
-  /** Uses the normal disk history even if the disk is full, so that clients read only what recovery has made durable. */
-  #openHistory(storage: DiskStorage): DiskHistory {
+  /** Uses the normal disk ledger even if the disk is full, so that clients read only what recovery has made durable. */
+  #openLedger(storage: DiskStorage): DiskLedger {
     const isDiskless = this.#isDiskless
     const journal = isDiskless ? undefined : changeJournalOf(storage, this.#terms, { isDiskless })
-    return new DiskHistory({
-      ...historyOptionsOf(storage, this.#terms, journal),
+    return new DiskLedger({
+      ...ledgerOptionsOf(storage, this.#terms, journal),
       membershipWrites: new StepQueue(),
       recentCountMax: 0,
       keepsEpochFiles: false,
@@ -127,7 +127,7 @@ export class StandaloneDeployment implements Deployment {
     }
     this.#isSyncing = true
     this.#delay?.syncStarted()
-    this.history.sync(() => driver.runSyncCompletion(complete))
+    this.ledger.sync(() => driver.runSyncCompletion(complete))
   }
 
   #checkDrained(): void {

@@ -4,7 +4,7 @@
  *
  * 1. Terms do not overlap.
  * 2. A term serves one tree, which is not reloaded or replaced while the term delivers to it.
- * 3. The service and any snapshot in progress end before the tree is reloaded or replaced, or the history is closed.
+ * 3. The service and any snapshot in progress end before the tree is reloaded or replaced, or the ledger is closed.
  */
 import type {
   ConsensusHost,
@@ -143,11 +143,11 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   }
 
   get tree(): Tree {
-    return this.deployment.history.tree
+    return this.deployment.ledger.tree
   }
 
   get changeJournal(): ChangeJournal | undefined {
-    return this.deployment.history.changeJournal
+    return this.deployment.ledger.changeJournal
   }
 
   /** Whether this server has started to lead or follow, so that the tree holds only committed transactions. */
@@ -201,14 +201,14 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     const { authority, tree } = service
     const { group } = this.options
     if (group !== undefined && !authority.isReadOnly && this.#groupService === undefined) {
-      const { history, snapshots } = this.deployment
+      const { ledger, snapshots } = this.deployment
       const unusedId = this.#sessionIds.next(() => false)
       const entered = (): void => this.entered()
       const { isRoot } = group
       this.#groupService = new ReplicaGroupService({
         service,
         tree,
-        history,
+        ledger,
         snapshots,
         isRoot,
         unusedId,
@@ -283,8 +283,8 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.#newLeader = undefined
   }
 
-  /** The tree is about to be reloaded or replaced, or the history closed. */
-  historyChanges(): void {
+  /** The tree is about to be reloaded or replaced, or the ledger closed. */
+  ledgerChanges(): void {
     this.deployment.snapshots?.abort()
     this.#endService('history')
     this.#loggedMode.leave(this.tree)
@@ -395,14 +395,14 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   }
 
   applying({ zxid }: Proposal): void {
-    this.driver.historyObserver?.applying(zxid)
+    this.driver.ledgerObserver?.applying(zxid)
   }
 
   applied(proposal: Proposal): void {
     const { zxid, bytes } = proposal
     assertInvariant(this.tree === this.#termTree, 'a term delivers to the tree it began with', zxid)
     this.digests?.applied(this.tree, bytes)
-    this.driver.historyObserver?.applied(zxid, bytes, 0, bytes.length, false)
+    this.driver.ledgerObserver?.applied(zxid, bytes, 0, bytes.length, false)
     this.#service?.applied(proposal)
     this.options.group?.applied()
     // A standalone server sends its replies when the fsync completes, without waiting for the iteration to end.

@@ -45,7 +45,7 @@ export interface GroupService {
   touch(id: SessionId): void
   /** See `Authority.confirmTouches`. Only for a member of an ensemble that serves a session. */
   confirmTouches(confirmed: (graceMs: number) => void): void
-  /** See `ReplicaHistory.openImage`. */
+  /** See `ReplicaLedger.openImage`. */
   openImage(ready: (image: SnapshotImage) => void): Appointment
   /** Keeps periodic snapshots from beginning, or lets them again. */
   deferSnapshots(isDeferred: boolean): void

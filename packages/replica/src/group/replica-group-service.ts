@@ -30,7 +30,7 @@ const cxidMax = 0x7fff_ffff
 export interface GroupServiceParts {
   readonly service: ClientService
   readonly tree: Tree
-  readonly history: { openImage(ready: (image: SnapshotImage) => void): Appointment }
+  readonly ledger: { openImage(ready: (image: SnapshotImage) => void): Appointment }
   readonly snapshots?: { isDeferred: boolean } | undefined
   readonly isRoot: boolean
   /** A session id that this server has not issued before. */
@@ -140,7 +140,7 @@ export class ReplicaGroupService implements GroupService {
   }
 
   openImage(ready: (image: SnapshotImage) => void): Appointment {
-    return this.#parts.history.openImage(ready)
+    return this.#parts.ledger.openImage(ready)
   }
 
   deferSnapshots(isDeferred: boolean): void {

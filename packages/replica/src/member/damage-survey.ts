@@ -2,7 +2,7 @@
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
 import { LogError } from '@quorate/log/log-error'
 import type { TermHost } from '../composition/term-host.ts'
-import type { Damage } from '../persistence/damage/history-repair.ts'
+import type { Damage } from '../persistence/damage/ledger-repair.ts'
 import { withWaysOut } from '../persistence/damage/verdict.ts'
 import { treeDigests } from './digests/digest-tally.ts'
 

@@ -9,14 +9,14 @@ import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
 import type { Deployment } from '../composition/deployment.ts'
-import { changeJournalOf, type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
+import { changeJournalOf, type DiskStorage, ledgerOptionsOf } from '../composition/disk-storage.ts'
 import { DriverClock, type PeerDriver, type ServerDriver } from '../composition/server-driver.ts'
 import type { TermHost } from '../composition/term-host.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
-import { DiskHistory } from '../persistence/disk-history.ts'
-import type { DiskHistoryOptions } from '../persistence/disk-history-options.ts'
-import { DisklessHistory } from '../persistence/diskless-history.ts'
-import type { MemberHistory } from '../persistence/member-history.ts'
+import { DiskLedger } from '../persistence/disk-ledger.ts'
+import type { DiskLedgerOptions } from '../persistence/disk-ledger-options.ts'
+import { DisklessLedger } from '../persistence/diskless-ledger.ts'
+import type { MemberLedger } from '../persistence/member-ledger.ts'
 import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 import { ReadOnlyAuthority } from '../roles/read-only-authority.ts'
 import { DamageSurvey } from './damage-survey.ts'
@@ -45,12 +45,12 @@ const readOnlyDelayMsMin = 2_000
 
 export class EnsembleDeployment implements Deployment {
   readonly isStandalone = false
-  readonly history: MemberHistory
+  readonly ledger: MemberLedger
   readonly snapshots: PeriodicSnapshots | undefined
   readonly #terms: TermHost
   readonly #parts: EnsembleParts
   readonly #isDiskless: boolean
-  readonly #diskHistory: DiskHistory | undefined
+  readonly #diskLedger: DiskLedger | undefined
   readonly #survey: DamageSurvey
   #startTimer: Appointment | undefined
   #lookingSinceMs: number | undefined
@@ -60,8 +60,8 @@ export class EnsembleDeployment implements Deployment {
     this.#parts = parts
     this.#survey = new DamageSurvey(terms, parts.peers.memberships)
     this.#isDiskless = isDiskless
-    const options: DiskHistoryOptions = {
-      ...historyOptionsOf(storage, terms, changeJournalOf(storage, terms, { isDiskless })),
+    const options: DiskLedgerOptions = {
+      ...ledgerOptionsOf(storage, terms, changeJournalOf(storage, terms, { isDiskless })),
       membershipWrites: parts.peers.membershipWrites,
       recentCountMax: parts.engine.commitLogCount,
       // The engine copies them, and both copies must fit.
@@ -79,16 +79,16 @@ export class EnsembleDeployment implements Deployment {
       },
       failed: (error) => terms.driver.failed(error),
     }
-    if (isDiskless) this.history = new DisklessHistory(options)
+    if (isDiskless) this.ledger = new DisklessLedger(options)
     else {
-      const history = new DiskHistory(options)
-      this.history = this.#diskHistory = history
-      this.snapshots = new PeriodicSnapshots(terms.options, terms.driver, history)
+      const ledger = new DiskLedger(options)
+      this.ledger = this.#diskLedger = ledger
+      this.snapshots = new PeriodicSnapshots(terms.options, terms.driver, ledger)
     }
   }
 
   get repair(): Deployment['repair'] {
-    return this.#diskHistory?.repair
+    return this.#diskLedger?.repair
   }
 
   get canRepair(): boolean {
@@ -96,11 +96,11 @@ export class EnsembleDeployment implements Deployment {
   }
 
   condemn(reason: string, done: () => void): void {
-    this.#diskHistory!.condemn(reason, done)
+    this.#diskLedger!.condemn(reason, done)
   }
 
   createEngine(): Engine {
-    const { history } = this
+    const { ledger } = this
     const { consensus, engine, peers } = this.#parts
     const { options } = this.#terms
     const driver: ServerDriver = this.#terms.driver
@@ -110,9 +110,9 @@ export class EnsembleDeployment implements Deployment {
       { ...engine, isDiskless: this.#isDiskless },
       {
         clock: new DriverClock(driver),
-        log: history,
-        snapshots: this.#terms.digests?.guard(history) ?? history,
-        hardState: history,
+        log: ledger,
+        snapshots: this.#terms.digests?.guard(ledger) ?? ledger,
+        hardState: ledger,
         memberships: peers.memberships,
         host: this.#terms,
         isWellFormed: isWellFormedTxn,
@@ -131,7 +131,7 @@ export class EnsembleDeployment implements Deployment {
   start(engine: Engine): void {
     const { consensus, peers, engine: options } = this.#parts
     const hasManyVoters = peers.memberships.committed.quorums.voterIds.length > 3
-    if (consensus === 'zab' && hasManyVoters && this.#diskHistory?.hasLostPromises === true) {
+    if (consensus === 'zab' && hasManyVoters && this.#diskLedger?.hasLostPromises === true) {
       const delayMs = options.initLimit * options.tickTimeMs
       this.#startTimer = this.#terms.driver.after(delayMs, () => engine.start())
     } else engine.start()
@@ -158,7 +158,7 @@ export class EnsembleDeployment implements Deployment {
     const delayMs = Math.max(readOnlyDelayMsMin, options.tickTimeMs)
     if (service !== undefined || monotonicMs - this.#lookingSinceMs < delayMs) return
     // Do not serve yet if the engine may still change or reload the tree.
-    if (engine.isSettling || this.history.needsSnapshot) return
+    if (engine.isSettling || this.ledger.needsSnapshot) return
     // Clients may have seen the end of the log on other servers.
     engine.applyLog()
     assertInvariant(this.repair?.damage === undefined, 'a damaged member serves no reads')
@@ -172,7 +172,7 @@ export class EnsembleDeployment implements Deployment {
 
   close(done: () => void): void {
     this.#startTimer?.cancel()
-    this.history.close(done)
+    this.ledger.close(done)
   }
 
   serviceStarting(): void {
@@ -181,7 +181,7 @@ export class EnsembleDeployment implements Deployment {
 
   termStarted(): void {
     this.#lookingSinceMs = undefined
-    this.#diskHistory?.endRepair()
+    this.#diskLedger?.endRepair()
     const { driver, tree } = this.#terms
     const { lostAclIds } = tree
     if (lostAclIds.length > 0)
@@ -211,10 +211,10 @@ export class EnsembleDeployment implements Deployment {
     const { engine, peers } = this.#parts
     const { version } = peers.memberships.committed
     const inState = engine.reconfigEnabled
-      ? membershipInNode(this.history.membershipText)
+      ? membershipInNode(this.ledger.membershipText)
       : undefined
     if (inState !== undefined && inState.version > version) return
-    this.history.tree.showMembership(utf8Encode(text), version)
+    this.ledger.tree.showMembership(utf8Encode(text), version)
   }
 
   reconfigAnswered(connection: ClientConnection): void {

@@ -5,13 +5,13 @@ import type { EpochName } from '@quorate/log/disk/epoch-files'
 import { LogError } from '@quorate/log/log-error'
 import type { DurableMark, MarkedEpochs } from '@quorate/log/damage/durable-mark'
 import { codeProbe } from '@quorate/protocol/platform/code-probes'
-import type { DiskHistoryOptions } from './disk-history-options.ts'
+import type { DiskLedgerOptions } from './disk-ledger-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
-import { HistoryEpochs } from './history-epochs.ts'
+import { LedgerEpochs } from './ledger-epochs.ts'
 import { SpareFiles } from './spare-files.ts'
 
 type Options = Pick<
-  DiskHistoryOptions,
+  DiskLedgerOptions,
   | 'disk'
   | 'backgroundDisk'
   | 'after'
@@ -24,7 +24,7 @@ type Options = Pick<
 >
 
 export class EngineFiles {
-  readonly epochs: HistoryEpochs
+  readonly epochs: LedgerEpochs
   readonly hardState: HardStateFile
   readonly spares: SpareFiles
   /** Whether {@link read} has failed, so that this server may have forgotten a promise. */
@@ -36,7 +36,7 @@ export class EngineFiles {
     this.#options = options
     this.#directory = versionDirectory(options.dataDirectory)
     this.spares = new SpareFiles(options, this.#directory)
-    this.epochs = new HistoryEpochs(options.disk, this.#directory, this.spares, failed)
+    this.epochs = new LedgerEpochs(options.disk, this.#directory, this.spares, failed)
     this.hardState = new HardStateFile(options.disk, this.#directory, this.spares)
   }
 

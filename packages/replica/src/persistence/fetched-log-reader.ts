@@ -1,16 +1,16 @@
-/** Reads a member's log as `openHistoryLog` does, in the disk's background. A log that cannot be opened ends at once. */
+/** Reads a member's log as `openLedgerLog` does, in the disk's background. A log that cannot be opened ends at once. */
 import type { OlderLog, ProposalReader } from '@quorate/consensus/engine/engine-ports'
 import type { Disk, Reply } from '@quorate/log/disk/disk'
 import { FetchedDisk, whenRead } from '@quorate/log/disk/fetched-disk'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import {
-  type HistoryLogOptions,
-  type HistoryLogReader,
-  type HistoryRange,
-  historySizes,
-  openHistoryLog,
-} from './history-log-reader.ts'
+  type LedgerLogOptions,
+  type LedgerLogReader,
+  type LedgerRange,
+  ledgerSizes,
+  openLedgerLog,
+} from './ledger-log-reader.ts'
 
 interface Survey {
   readonly after: Zxid
@@ -19,15 +19,15 @@ interface Survey {
 }
 
 /** See `LogStore.surveyAfter`. */
-export function surveyHistoryLog(
-  options: HistoryLogOptions,
+export function surveyLedgerLog(
+  options: LedgerLogOptions,
   { after, durableZxid, storeBytes }: Survey,
   done: Reply<OlderLog>,
 ): void {
   const range = { after, upTo: durableZxid() }
   const survey = (disk: Disk): OlderLog => {
-    const sizes = historySizes({ ...options, disk }, after)
-    const isReadable = openHistoryLog({ ...options, disk }, range) !== undefined
+    const sizes = ledgerSizes({ ...options, disk }, after)
+    const isReadable = openLedgerLog({ ...options, disk }, range) !== undefined
     return {
       sizesAfter: () => ({ ...sizes, snapshotBytes: storeBytes() ?? sizes.snapshotBytes }),
       readAfter: () =>
@@ -43,14 +43,14 @@ export class FetchedLogReader implements ProposalReader {
   start = 0
   end = 0
   readonly #view: FetchedDisk
-  readonly #options: HistoryLogOptions
-  readonly #range: HistoryRange
-  #reader: HistoryLogReader | undefined
+  readonly #options: LedgerLogOptions
+  readonly #range: LedgerRange
+  #reader: LedgerLogReader | undefined
   /** Undefined until the record after the current one has been looked for. */
   #hasNext: boolean | undefined
   #isClosed = false
 
-  constructor(options: HistoryLogOptions, range: HistoryRange) {
+  constructor(options: LedgerLogOptions, range: LedgerRange) {
     this.#view = new FetchedDisk(options.disk)
     this.#options = { ...options, disk: this.#view }
     this.#range = range
@@ -93,7 +93,7 @@ export class FetchedLogReader implements ProposalReader {
 
   readonly #lookAhead = (): boolean => {
     try {
-      const reader = this.#reader ?? openHistoryLog(this.#options, this.#range)
+      const reader = this.#reader ?? openLedgerLog(this.#options, this.#range)
       if (!this.#view.hasMissed) this.#reader = reader
     } catch {
       // The learner gets a snapshot instead.

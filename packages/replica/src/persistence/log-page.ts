@@ -7,12 +7,12 @@ import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { adler32 } from '@quorate/protocol/platform/adler32'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
-  type HistoryLogOptions,
-  indexHistoryLog,
+  type LedgerLogOptions,
+  indexLedgerLog,
   indexSliceBytes,
-  openHistoryLog,
+  openLedgerLog,
   searchBytes,
-} from './history-log-reader.ts'
+} from './ledger-log-reader.ts'
 
 /** A place in a log. The checksum is that of the transaction with this zxid, if the log has it. */
 export interface LogCursor {
@@ -45,7 +45,7 @@ export interface LogPage {
 export interface PagedLog {
   readonly durableZxid: Zxid
   readAfter(after: Zxid): ProposalReader | undefined
-  /** See `indexHistoryLog`. */
+  /** See `indexLedgerLog`. */
   indexToward(zxid: Zxid): boolean
 }
 
@@ -55,7 +55,7 @@ const noRecords = new Uint8Array(0)
 
 /** Reads a page in the disk's background. `done` receives undefined if the directories cannot be listed. */
 export function fetchLogPage(
-  files: HistoryLogOptions,
+  files: LedgerLogOptions,
   range: { readonly after: LogCursor; readonly committedZxid: Zxid; readonly durableZxid: Zxid },
   done: (page: LogPage | undefined) => void,
 ): void {
@@ -64,14 +64,14 @@ export function fetchLogPage(
   const logOn = (disk: FetchedDisk): PagedLog => ({
     durableZxid,
     readAfter: (after) =>
-      disk.hasMissed ? undefined : openHistoryLog({ ...files, disk }, { after, upTo: durableZxid }),
+      disk.hasMissed ? undefined : openLedgerLog({ ...files, disk }, { after, upTo: durableZxid }),
     // Each attempt continues the index, so a slice is counted over all of them.
     indexToward(zxid) {
       const leftBytes = searchBytes({ ...files, disk }, zxid)
       searchBytesAtStart = Math.max(searchBytesAtStart, leftBytes)
       return (
         searchBytesAtStart - leftBytes >= indexSliceBytes ||
-        indexHistoryLog({ ...files, disk }, zxid)
+        indexLedgerLog({ ...files, disk }, zxid)
       )
     },
   })

@@ -6,32 +6,32 @@ import { SnapshotWriter, writeSnapshot } from '@quorate/log/snapshot/snapshot-wr
 import { truncateLog } from '@quorate/log/txn-log/truncate-log'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Tree } from '@quorate/tree/tree'
-import type { DiskHistoryOptions } from './disk-history-options.ts'
-import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
-import { HistoryLoader } from './history-loader.ts'
-import type { HistoryLogOptions } from './history-log-reader.ts'
+import type { DiskLedgerOptions } from './disk-ledger-options.ts'
+import { LedgerLoadPacer, type ReceivedSnapshot } from './ledger-load-pacer.ts'
+import { LedgerLoader } from './ledger-loader.ts'
+import type { LedgerLogOptions } from './ledger-log-reader.ts'
 import type { LoadedTree, LoadRequest, TreeManager } from './tree-manager.ts'
 
 export class MemoryTreeManager implements TreeManager {
   readonly flusher: undefined = undefined
   readonly isTreeKept = true
-  readonly #options: DiskHistoryOptions
-  readonly #directories: HistoryLogOptions
-  readonly #loads: HistoryLoadPacer
+  readonly #options: DiskLedgerOptions
+  readonly #directories: LedgerLogOptions
+  readonly #loads: LedgerLoadPacer
   readonly #keptZxid: (snapshotZxid: Zxid) => Zxid
   #isMigrated = false
   #isAbandoned = false
 
   /** @param keptZxid see `StoredRecoveryOptions`. Repeating an interrupted conversion builds the store again first. */
   constructor(
-    options: DiskHistoryOptions,
-    directories: HistoryLogOptions,
+    options: DiskLedgerOptions,
+    directories: LedgerLogOptions,
     keptZxid: (snapshotZxid: Zxid) => Zxid,
   ) {
     this.#keptZxid = keptZxid
     this.#options = options
     this.#directories = directories
-    this.#loads = new HistoryLoadPacer(options)
+    this.#loads = new LedgerLoadPacer(options)
   }
 
   status(): undefined {
@@ -81,8 +81,8 @@ export class MemoryTreeManager implements TreeManager {
     this.#loads.abandon()
   }
 
-  #recover(options: DiskHistoryOptions, done: (result: LoadedTree | Error) => void): void {
-    const loader = new HistoryLoader(options)
+  #recover(options: DiskLedgerOptions, done: (result: LoadedTree | Error) => void): void {
+    const loader = new LedgerLoader(options)
     recover({ ...options, target: loader }, (error, recovery) => {
       if (this.#isAbandoned) return
       if (recovery === undefined) return done(error ?? new Error('recovery returned no data'))

@@ -1,14 +1,14 @@
-/** Passes the transactions that one load replays to the history's observer. */
+/** Passes the transactions that one load replays to the ledger's observer. */
 import type { Proposal } from '@quorate/consensus/engine/terms'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { HistoryObserver } from '../composition/server-driver.ts'
+import type { LedgerObserver } from '../composition/server-driver.ts'
 
 export class ObservedReplay {
-  /** For `HistoryObserver.applied`, once the load has succeeded. Empty with `ignoresReplay`. */
+  /** For `LedgerObserver.applied`, once the load has succeeded. Empty with `ignoresReplay`. */
   readonly kept: Proposal[] = []
-  readonly #observer: HistoryObserver | undefined
+  readonly #observer: LedgerObserver | undefined
 
-  constructor(observer: HistoryObserver | undefined) {
+  constructor(observer: LedgerObserver | undefined) {
     this.#observer = observer
   }
 

@@ -19,7 +19,7 @@ type SnapshotDriver = Pick<ServerDriver, 'writeSnapshot' | 'abortSnapshot'>
 /** The progress of a snapshot or checkpoint. */
 export type SaveState = 'idle' | 'awaiting-log' | 'saving'
 
-/** The part of a history that snapshots are taken from. */
+/** The part of a ledger that snapshots are taken from. */
 export interface SnapshotSource {
   readonly replayed: Replayed
   readonly durableZxid: Zxid
@@ -45,7 +45,7 @@ export class PeriodicSnapshots {
   isDeferred = false
   readonly #options: ReplicaOptions
   readonly #driver: SnapshotDriver
-  readonly #history: SnapshotSource
+  readonly #ledger: SnapshotSource
   readonly #isAppliedDurable: boolean
   #schedule: SnapshotSchedule
   #isDue = false
@@ -61,19 +61,19 @@ export class PeriodicSnapshots {
   constructor(
     options: ReplicaOptions,
     driver: SnapshotDriver,
-    history: SnapshotSource,
+    ledger: SnapshotSource,
     log = { isAppliedDurable: false },
   ) {
     this.#isAppliedDurable = log.isAppliedDurable
     this.#options = options
     this.#driver = driver
-    this.#history = history
+    this.#ledger = ledger
     this.#schedule = new SnapshotSchedule(options, {})
   }
 
   get state(): SaveState {
     if (this.#image !== undefined) return 'awaiting-log'
-    return this.#isTaking ? 'saving' : (this.#history.checkpointState ?? 'idle')
+    return this.#isTaking ? 'saving' : (this.#ledger.checkpointState ?? 'idle')
   }
 
   /** Takes the next periodic snapshot now. */
@@ -83,9 +83,9 @@ export class PeriodicSnapshots {
     this.takeDue()
   }
 
-  /** The history has been loaded for the first time. */
+  /** The ledger has been loaded for the first time. */
   started(): void {
-    this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)
+    this.#schedule = new SnapshotSchedule(this.#options, this.#ledger.replayed)
   }
 
   txnApplied(lengthBytes: number): void {
@@ -105,9 +105,9 @@ export class PeriodicSnapshots {
     if (this.isDeferred && this.#waiting.length === 0) return
     this.#isDue = false
     this.#schedule.taken()
-    if (this.#history.requestCheckpoint() && this.#waiting.length === 0) return
+    if (this.#ledger.requestCheckpoint() && this.#waiting.length === 0) return
     this.#isTaking = true
-    this.#turn = this.#history.openImage((image) => {
+    this.#turn = this.#ledger.openImage((image) => {
       assertInvariant(this.#image === undefined, 'one snapshot is taken at a time', image.zxid)
       this.#turn = undefined
       if (isSimulated()) assertInvariant(this.#isTaking, 'an aborted snapshot gets no image')
@@ -116,10 +116,10 @@ export class PeriodicSnapshots {
         if (request.isCommitted()) this.#served.push(request)
         else request.ended(undefined)
       }
-      if (image.zxid > this.#history.durableZxid) codeProbe('history.snapshot-awaits-log')
-      this.#history.roll()
+      if (image.zxid > this.#ledger.durableZxid) codeProbe('history.snapshot-awaits-log')
+      this.#ledger.roll()
       if (this.#isAppliedDurable) this.#write(image)
-      else this.#history.sync(() => this.#write(image))
+      else this.#ledger.sync(() => this.#write(image))
     })
   }
 
@@ -141,7 +141,7 @@ export class PeriodicSnapshots {
   #write(image: SnapshotImage): void {
     // The snapshot may have been aborted in the meantime.
     if (this.#image !== image) return
-    const { durableZxid } = this.#history
+    const { durableZxid } = this.#ledger
     assertInvariant(
       image.zxid <= durableZxid,
       'a snapshot holds only durable transactions',

@@ -13,9 +13,9 @@ import { callBlocking, CallsInFlight, inBackground } from '@quorate/log/disk/bac
 import { readHead } from '@quorate/log/disk/read-file'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { codeProbe } from '@quorate/protocol/platform/code-probes'
-import type { DiskHistoryOptions } from './disk-history-options.ts'
+import type { DiskLedgerOptions } from './disk-ledger-options.ts'
 
-type Options = Pick<DiskHistoryOptions, 'disk' | 'backgroundDisk' | 'after'>
+type Options = Pick<DiskLedgerOptions, 'disk' | 'backgroundDisk' | 'after'>
 
 /** The name of a spare, without `.tmp`, and its contents. */
 export type Spare = readonly [name: string, text: string]
@@ -58,7 +58,7 @@ export class SpareFiles {
       if (failure !== undefined && failure.code !== 'ENOENT') return ended(failure)
       call(disk, ['openForWrite', path, { truncate: false }], (error, file) => {
         if (file === undefined) return ended(error)
-        // After a stall, the path may already belong to the history that has replaced this one.
+        // After a stall, the path may already belong to the ledger that has replaced this one.
         if (this.#isStopped) return closing(file, ended)(new Error('the history has stopped'))
         const write: Step = (next) => file.write(utf8Encode(text), 0, text.length, 0, next)
         inSteps([write, (next) => file.sync(next)], closing(file, ended))

@@ -1,11 +1,11 @@
-/** The part of a history that depends on where its tree is kept: in memory, or in a store. */
+/** The part of a ledger that depends on where its tree is kept: in memory, or in a store. */
 import type { Proposal } from '@quorate/consensus/engine/terms'
 import type { Done } from '@quorate/log/disk/disk'
 import { LogError } from '@quorate/log/log-error'
 import type { Recovery } from '@quorate/log/recovery/recovery'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Tree } from '@quorate/tree/tree'
-import type { ReceivedSnapshot } from './history-load-pacer.ts'
+import type { ReceivedSnapshot } from './ledger-load-pacer.ts'
 import type { StoreFlusher } from './stored/store-flusher.ts'
 import type { StoreStatus } from './stored/store-options.ts'
 
@@ -14,7 +14,7 @@ export interface LoadedTree {
   readonly recovery: Recovery
   /** The newest transactions of the log, without a gap. */
   readonly recent: readonly Proposal[]
-  /** The transactions that the load replayed, if the history's observer wants them. */
+  /** The transactions that the load replayed, if the ledger's observer wants them. */
   readonly replayed: readonly Proposal[]
 }
 
@@ -26,11 +26,11 @@ export interface LoadRequest {
   readonly expectedZxids: readonly Zxid[]
 }
 
-/** Why a history loads its tree, and what it does if that fails. */
-export interface HistoryLoad extends Partial<Pick<LoadRequest, 'progressed'>> {
+/** Why a ledger loads its tree, and what it does if that fails. */
+export interface LedgerLoad extends Partial<Pick<LoadRequest, 'progressed'>> {
   readonly cause: 'recovered' | 'truncated'
   readonly expectedZxids: readonly Zxid[]
-  /** Default: the history fails. */
+  /** Default: the ledger fails. */
   readonly refused?: (error: Error) => void
 }
 
@@ -55,12 +55,12 @@ export interface TreeManager {
     progressed: Progressed,
     done: (result: Tree | Error) => void,
   ): void
-  /** Called when the snapshot from `loadReceived` has replaced the history. */
+  /** Called when the snapshot from `loadReceived` has replaced the ledger. */
   adoptReceived(done: Done): void
   /** Ends all writes of the current tree. */
   release(done: () => void): void
   /** Like `truncateLog`. The tree has been released. */
   truncate(zxid: Zxid, done: Done): void
-  /** The history has failed. */
+  /** The ledger has failed. */
   abandon(): void
 }

@@ -13,8 +13,8 @@ import {
   LogLoans,
   type LogLoansParts,
 } from '../../src/change-journal/log-loans.ts'
-import type { DiskHistoryOptions } from '../../src/persistence/disk-history-options.ts'
-import { folder, root, treeOf } from '../persistence/disk-history-fixture.ts'
+import type { DiskLedgerOptions } from '../../src/persistence/disk-ledger-options.ts'
+import { folder, root, treeOf } from '../persistence/disk-ledger-fixture.ts'
 import {
   aclOf,
   changesOf,
@@ -66,7 +66,7 @@ for (const [valueBytes, ratioMax] of [
     const server = new JournalServer({ bytesMax: 32 << 20, chunkBytes: 16_384 })
     const write = (): number => {
       server.commit(...Array(600_000 / valueBytes).fill(set('/a', 'x'.repeat(valueBytes))))
-      server.test.history.roll()
+      server.test.ledger.roll()
       server.commit(set('/a', ''))
       return bytesBelow(server, root)
     }
@@ -128,7 +128,7 @@ test('a copy that fails is repeated', (t) => {
 
 test('a value at the end of a long group commit is found without reading all of it', (t) => {
   const server = loadedServer()
-  const { lastZxid } = server.test.history
+  const { lastZxid } = server.test.ledger
   const body = set('/a', 'x'.repeat(100_000))
   server.test.log(Array.from({ length: 60 }, (_, at) => proposalOf(lastZxid + 1 + at, body)))
   const next = t.mock.method(LogFileReader.prototype, 'next')
@@ -139,11 +139,11 @@ test('a value at the end of a long group commit is found without reading all of 
 test('a reader waits for the fsync of a value that was applied before it', () => {
   const {
     journal,
-    test: { history },
+    test: { ledger },
   } = loadedServer()
-  const proposal = proposalOf(history.lastZxid + 1, set('/a', texts[0]))
-  history.append(proposal)
-  history.apply(proposal)
+  const proposal = proposalOf(ledger.lastZxid + 1, set('/a', texts[0]))
+  ledger.append(proposal)
+  ledger.apply(proposal)
   let values: unknown
   journal.whenRead(
     () => valuesOf(journal),
@@ -211,7 +211,7 @@ test('a conversion keeps the log that a group borrows from, whatever its offset'
 })
 
 test('a conversion to memory keeps borrowed values when it is repeated after a crash', () => {
-  const options: Partial<DiskHistoryOptions> = {}
+  const options: Partial<DiskLedgerOptions> = {}
   const server = loadedServer(options)
   const directory = new MemoryStoreDirectory()
   // Each start finds the store again, as if the last one had crashed before it removed it.

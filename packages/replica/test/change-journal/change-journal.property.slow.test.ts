@@ -44,7 +44,7 @@ class Run {
       this.server.journal.ticked()
     },
     (): void => this.server.killAndStart(),
-    (): void => this.server.test.history.close(() => this.server.start()),
+    (): void => this.server.test.ledger.close(() => this.server.start()),
     (): void => {
       this.server.snapshot()
       this.#savedCount = this.steps.length
@@ -53,8 +53,8 @@ class Run {
       const count = this.#random.between(Math.max(1, this.#savedCount), this.steps.length)
       this.steps = this.steps.slice(0, count)
       this.#epoch++
-      this.server.test.history.truncate(this.steps.at(-1)!.position.zxid, assert.ok)
-      this.server.journal.termStarting(this.server.test.history.tree)
+      this.server.test.ledger.truncate(this.steps.at(-1)!.position.zxid, assert.ok)
+      this.server.journal.termStarting(this.server.test.ledger.tree)
     },
   ]
 
@@ -99,7 +99,7 @@ test('kills, restarts, snapshots, truncations and power failures lose no change 
     run.repeat([...run.harmless, () => run.losePowerWithDurableStart()], () =>
       assert.equal(run.server.journal.begin.zxid, 0),
     )
-    run.server.test.history.close(() => {})
+    run.server.test.ledger.close(() => {})
     assert.equal(run.server.disk.openCount, 0)
   })
 })

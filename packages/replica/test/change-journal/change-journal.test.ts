@@ -12,7 +12,7 @@ import type { TxnBody } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
 import { Prng } from '../../../simulator/src/prng.ts'
 import type { ChangeJournal } from '../../src/change-journal/change-journal.ts'
-import { DyingDisk, root, treeOf } from '../persistence/disk-history-fixture.ts'
+import { DyingDisk, root, treeOf } from '../persistence/disk-ledger-fixture.ts'
 import { StoredMachine } from '../persistence/stored-fixture.ts'
 import {
   aclOf,
@@ -118,7 +118,7 @@ test('the last ACL of a deleted node is known until its deletion expires, also a
   server.killAndStart()
   const copy = new JournalServer()
   copy.test.replace(treeOf(bodies.map((body, at) => proposalOf(at + 1, body))))
-  copy.journal.termStarting(copy.test.history.tree)
+  copy.journal.termStarting(copy.test.ledger.tree)
   copy.journal.keepsGaps = true
   copy.fillFrom(server)
   for (const each of [server, copy]) {
@@ -135,7 +135,7 @@ test('the last ACL of a deleted node is known until its deletion expires, also a
 test('a deletion that is truncated leaves no last ACL', () => {
   const server = new JournalServer()
   server.commit(create('/a'), setAcl('/a', aclOf('secret')), remove('/a'))
-  server.test.history.truncate(2, assert.ok)
+  server.test.ledger.truncate(2, assert.ok)
   assert.equal(deletedAclOf(server, '/a', 1), undefined)
 })
 
@@ -168,7 +168,7 @@ test('copied changes expire on time, and the oldest that remains has its previou
   )
   copy.wallMs = server.wallMs
   copy.test.replace(treeOf(proposals))
-  copy.journal.termStarting(copy.test.history.tree)
+  copy.journal.termStarting(copy.test.ledger.tree)
   copy.journal.keepsGaps = true
   copy.fillFrom(server)
   assert.equal(copy.journal.begin.zxid, 0)
@@ -278,7 +278,7 @@ test('a restore invalidates every position, even if it brings the same nodes', (
   const server = new JournalServer()
   const before = server.commit(create('/a'))
   server.test.replace(treeOf([proposalOf(1, create('/a')), proposalOf(makeZxid(1_000, 1), failed)]))
-  server.journal.termStarting(server.test.history.tree)
+  server.journal.termStarting(server.test.ledger.tree)
   assert.equal(server.journal.check(before), 'expired')
   server.journal.ticked()
   assert.deepEqual(server.codes, ['CHANGES_DROPPED'])
@@ -305,7 +305,7 @@ test('nothing is recorded over a fuzzy snapshot until the tree is exact', () => 
   Object.defineProperty(fuzzy, 'lastZxid', { value: 1 })
   server.test.replace(fuzzy)
   server.test.log([second])
-  server.journal.termStarting(server.test.history.tree)
+  server.journal.termStarting(server.test.ledger.tree)
   server.commit(remove('/b'))
   assert.deepEqual([server.journal.begin.zxid, shown(server.journal).length], [2, 1])
 })
@@ -316,7 +316,7 @@ test('a member that is killed soon after a received snapshot keeps the changes t
   // A snapshot that ends with a transaction without a digest cannot show that it is exact.
   t.mock.getter(Object.getPrototypeOf(received), 'isExact', () => false)
   server.test.replace(received)
-  server.journal.termStarting(server.test.history.tree)
+  server.journal.termStarting(server.test.ledger.tree)
   server.test.log([proposalOf(2, create('/b'))])
   server.killAndStart()
   assert.deepEqual([server.journal.begin.zxid, shown(server.journal).length], [1, 1])
@@ -349,7 +349,7 @@ test('long previous values are read from a store only within a budget', () => {
   const server = new JournalServer({}, { ...machine.options(), disk: machine.disk })
   const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
   const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
-  server.test.history.close(() => server.start())
+  server.test.ledger.close(() => server.start())
   server.wallMs += 1_000
   server.commit(...paths.map((path) => set(path, 'short')))
   assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
@@ -360,7 +360,7 @@ test('a stored tree records the values of deleted nodes only up to a budget', ()
   const server = new JournalServer({}, { ...machine.options(), disk: machine.disk })
   const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
   const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
-  server.test.history.close(() => server.start())
+  server.test.ledger.close(() => server.start())
   server.commit(...paths.map((path) => remove(path)))
   assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
 })
@@ -388,7 +388,7 @@ test('the time of the last change survives a restart that replays nothing', () =
   const server = new JournalServer({}, { ...machine.options(), disk: machine.disk })
   server.wallMs += 1_000
   server.commit(create('/a'))
-  server.test.history.close(() => server.start())
+  server.test.ledger.close(() => server.start())
   assert.equal(server.journal.lastTxnMs, startMs + 1_000)
 })
 
@@ -451,7 +451,7 @@ test('a store is not flushed before the journal is written', () => {
   const machine = new StoredMachine()
   const disk = new MemoryDisk({ isQueued: true })
   const server = new JournalServer({ disk }, { ...machine.options(), disk: machine.disk })
-  const storedZxid = (): number => server.test.history.storeStatus()!.storedZxid
+  const storedZxid = (): number => server.test.ledger.storeStatus()!.storedZxid
   server.commit(create('/a'))
   assert.equal(storedZxid(), 0)
   while (disk.completeNext());
@@ -464,7 +464,7 @@ test('a segment of format version 1 is read whole', () => {
   const group = { isRecorded: () => true, markerOf: () => 'moved' }
   const server = new JournalServer({}, { group })
   server.commit(create('/a', 'old'))
-  server.test.history.close(() => server.start())
+  server.test.ledger.close(() => server.start())
   server.commit(...bodies)
   server.journal.addNote(utf8Encode('writer'))
   server.commit(partition('key', 0))

@@ -1,4 +1,4 @@
-/** Random histories with the changes that they should leave in a journal, and a member's history that has a journal. */
+/** Random ledgers with the changes that they should leave in a journal, and a member's ledger that has a journal. */
 import assert from 'node:assert/strict'
 import type { Proposal } from '@quorate/consensus/engine/terms'
 import type { Disk } from '@quorate/log/disk/disk'
@@ -10,7 +10,7 @@ import { encode } from '@quorate/protocol/jute/codec'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
-import type { DiskHistoryOptions } from '../../src/persistence/disk-history-options.ts'
+import type { DiskLedgerOptions } from '../../src/persistence/disk-ledger-options.ts'
 import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
 import type { Prng } from '../../../simulator/src/prng.ts'
@@ -21,7 +21,7 @@ import {
   type JournalSettings,
   journalSettingsOf,
 } from '../../src/change-journal/journal-settings.ts'
-import { root, TestHistory, treeOf } from '../persistence/disk-history-fixture.ts'
+import { root, TestLedger, treeOf } from '../persistence/disk-ledger-fixture.ts'
 
 export const startMs = 1_700_000_000_000
 
@@ -68,7 +68,7 @@ export interface Step {
   readonly line: string | undefined
 }
 
-/** Extends a history by random transactions, and derives their changes from a tree without a journal. */
+/** Extends a ledger by random transactions, and derives their changes from a tree without a journal. */
 export function extended(
   steps: readonly Step[],
   epoch: number,
@@ -153,13 +153,13 @@ export class JournalServer {
   monotonicMs = 0
   wallMs: number = startMs
   journal!: ChangeJournal
-  test!: TestHistory
+  test!: TestLedger
   readonly #settings: JournalSettings
-  readonly #options: Partial<DiskHistoryOptions> & Pick<ChangeJournalParts, 'group'>
+  readonly #options: Partial<DiskLedgerOptions> & Pick<ChangeJournalParts, 'group'>
 
   constructor(
     settings: Partial<JournalSettings> = {},
-    options: Partial<DiskHistoryOptions> & Pick<ChangeJournalParts, 'group'> = {},
+    options: Partial<DiskLedgerOptions> & Pick<ChangeJournalParts, 'group'> = {},
   ) {
     this.disk = (options.disk as MemoryDisk | undefined) ?? new MemoryDisk()
     this.#settings = journalSettingsOf({ chunkBytes: 600, cacheBytes: 2_500, ...settings })
@@ -182,8 +182,8 @@ export class JournalServer {
     const parts = { settings, disk, dataDirectory: root, driver: this, group }
     const changeJournal = (this.journal = new ChangeJournal(parts))
     const treeOptions = { extendedTypesEnabled: true, recorder: changeJournal.recorder }
-    this.test = new TestHistory(this.disk, { ...this.#options, changeJournal, treeOptions })
-    this.test.history.start(() => changeJournal.termStarting(this.test.history.tree))
+    this.test = new TestLedger(this.disk, { ...this.#options, changeJournal, treeOptions })
+    this.test.ledger.start(() => changeJournal.termStarting(this.test.ledger.tree))
     assert.deepEqual(this.test.failures, [])
   }
 
@@ -198,19 +198,19 @@ export class JournalServer {
 
   /** Returns the position after the last one. */
   commit(...bodies: readonly TxnBody[]): JournalPosition {
-    const { history } = this.test
-    for (const body of bodies) this.test.log([proposalOf(history.lastZxid + 1, body, this.wallMs)])
-    return positionOf(history.tree)
+    const { ledger } = this.test
+    for (const body of bodies) this.test.log([proposalOf(ledger.lastZxid + 1, body, this.wallMs)])
+    return positionOf(ledger.tree)
   }
 
   snapshot(): void {
     this.test.snapshot(this.disk)
   }
 
-  /** Installs a leader's snapshot of this history. */
+  /** Installs a leader's snapshot of this ledger. */
   replace(steps: readonly Step[]): void {
     assert.ok(this.test.replace(treeOf(steps.map(({ proposal }) => proposal))))
-    this.journal.termStarting(this.test.history.tree)
+    this.journal.termStarting(this.test.ledger.tree)
   }
 
   /** Copies chunks for as long as the other server has them. */

@@ -13,7 +13,7 @@ import { replicaDefaults } from '../../src/replica-options.ts'
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import type { TreeError } from '@quorate/tree/tree-error'
 import { testGroupMode } from '../group/test-group-mode.ts'
-import { folder, root, started } from '../persistence/disk-history-fixture.ts'
+import { folder, root, started } from '../persistence/disk-ledger-fixture.ts'
 import { type ClientWorld, TestClient } from '../replica-fixture.ts'
 import { BasicDriver } from '../basic-driver.ts'
 
@@ -202,7 +202,7 @@ test('a standalone replica on a full disk serves its data and logs nothing', () 
 test('a standalone replica refuses the data directory of another engine', () => {
   const disk = new MemoryDisk()
   const state = memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 1 })
-  started(disk, { keepsEpochFiles: false }).history.writeHardState(state, () => {})
+  started(disk, { keepsEpochFiles: false }).ledger.writeHardState(state, () => {})
   const { replica, failures } = new Standalone(disk)
   assert.equal((failures[0] as EngineError).code, 'DATA_ENGINE_MISMATCH')
   assert.equal(replica.isServing, false)

@@ -5,8 +5,8 @@ import { withSizes } from '@quorate/log/directory/inventory'
 import { DataDirectory, type DirectoryPort } from '../../src/directory/data-directory.ts'
 import { runTask } from '../../src/directory/disk-task.ts'
 import { makeRoom } from '../../src/directory/make-room.ts'
-import { DiskHistory } from '../../src/persistence/disk-history.ts'
-import { historyOptions } from '../persistence/disk-history-fixture.ts'
+import { DiskLedger } from '../../src/persistence/disk-ledger.ts'
+import { ledgerOptions } from '../persistence/disk-ledger-fixture.ts'
 
 /** Two replicas with four snapshots each. The second has a file for an undo. Each file has 10 bytes. */
 function freed(
@@ -74,7 +74,7 @@ test('no snapshot goes for one that is damaged, or cannot be read', () => {
 
 for (const change of ['replaced', 'allReplaced'] as const)
   test(`a failed verification does not count against a file that took the name meanwhile (${change})`, () => {
-    const { unloadable } = new DiskHistory(historyOptions(new MemoryDisk())).upkeep
+    const { unloadable } = new DiskLedger(ledgerOptions(new MemoryDisk())).upkeep
     const verified: string[] = []
     const verify = (path: string): boolean => {
       if (verified.push(path) > 1) return true

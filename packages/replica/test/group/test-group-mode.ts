@@ -39,8 +39,8 @@ export function testGroupMode(admitted: unknown[] = []): GroupMode {
 
 export function serviceOf({ service, tree, sessionIds }: TestServer): ReplicaGroupService {
   const unusedId = sessionIds.next(() => false)
-  const history = { openImage: () => assert.fail('no image is needed') }
-  return new ReplicaGroupService({ service, tree, history, isRoot: false, unusedId, entered() {} })
+  const ledger = { openImage: () => assert.fail('no image is needed') }
+  return new ReplicaGroupService({ service, tree, ledger, isRoot: false, unusedId, entered() {} })
 }
 
 export function openLane(server: TestServer, generation: number): TestClient {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { listLogs, listSnapshots } from '@quorate/log/disk/data-directories'
-import type { MemberHistory } from '../../src/persistence/member-history.ts'
-import { stateOf } from '../persistence/disk-history-fixture.ts'
+import type { MemberLedger } from '../../src/persistence/member-ledger.ts'
+import { stateOf } from '../persistence/disk-ledger-fixture.ts'
 import {
   awaitAgreement,
   hasReported,
@@ -174,9 +174,9 @@ it('a crash after a refused truncation to an unknown zxid leaves no evidence of 
   intact.disk.uninstall(`${folder}/durableMark`)
   intact.start()
   world.run(300)
-  const history = intact.member['terms'].deployment.history as MemberHistory
+  const ledger = intact.member['terms'].deployment.ledger as MemberLedger
   const outcomes: boolean[] = []
-  history.truncate(0x1_0000_1000, (isDone) => outcomes.push(isDone))
+  ledger.truncate(0x1_0000_1000, (isDone) => outcomes.push(isDone))
   world.run(50)
   intact.crash()
   intact.start()

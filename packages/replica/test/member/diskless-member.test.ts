@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { sessionPassword } from '@quorate/protocol/txn/zxid'
-import { contentsOf } from '../persistence/disk-history-fixture.ts'
+import { contentsOf } from '../persistence/disk-ledger-fixture.ts'
 import { create, exists } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
 

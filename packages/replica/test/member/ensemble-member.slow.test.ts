@@ -17,7 +17,7 @@ import { juteMaxBufferDefault } from '@quorate/protocol/jute/jute-reader'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { sessionPassword } from '@quorate/protocol/txn/zxid'
 import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
-import { holdSyncs } from '../persistence/disk-history-fixture.ts'
+import { holdSyncs } from '../persistence/disk-ledger-fixture.ts'
 import { closeSession, create, createDefaults, exists, sendCreate } from '../replica-fixture.ts'
 import { MemberWorld } from './member-world.ts'
 
@@ -167,7 +167,7 @@ test('a member without a quorum serves no clients, or only reads after two secon
 })
 
 test('ZOOKEEPER-3526: a server that has served read-only leads with its earlier history, and truncates no learner', () => {
-  // In that bug, the sessions of a read-only server counted as its newest history, and learners were truncated to it.
+  // In that bug, the sessions of a read-only server counted as its newest ledger, and learners were truncated to it.
   const world = new MemberWorld(3, { isReadOnlyModeEnabled: true })
   world.establish()
   const [behind, level, last] = world.machines

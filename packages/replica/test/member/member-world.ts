@@ -33,7 +33,7 @@ import {
 } from '../../../simulator/src/server/simulated-member-driver.ts'
 import { SimulatedMemberships } from '../../../simulator/src/server/simulated-memberships.ts'
 import { usPerMs, type World } from '../../../simulator/src/world.ts'
-import { stateOf } from '../persistence/disk-history-fixture.ts'
+import { stateOf } from '../persistence/disk-ledger-fixture.ts'
 import { type ClientWorld, create, TestClient } from '../replica-fixture.ts'
 
 export interface MemberWorldOptions {
@@ -45,7 +45,7 @@ export interface MemberWorldOptions {
   readonly observerIds?: readonly number[]
   readonly consensus?: ConsensusName
   readonly engine?: Partial<EnsembleMemberOptions['zab']>
-  readonly journal?: EnsembleMemberOptions['history']['journal']
+  readonly journal?: EnsembleMemberOptions['ledger']['journal']
   /** The servers that keep their tree in a store, with a cache of a few nodes. */
   readonly storedIds?: readonly number[]
   /** Lets any client change the membership. */
@@ -265,7 +265,7 @@ export class MemberMachine implements ClientWorld {
       saysAllAddresses: false,
       leaderZone: this.#options.leaderZoneOf?.(serverId),
       isReadOnlyModeEnabled: this.#options.isReadOnlyModeEnabled ?? false,
-      history: {
+      ledger: {
         treeOptions: { extendedTypesEnabled: true },
         logOptions: { preallocateBytes: 8_192 },
         store,

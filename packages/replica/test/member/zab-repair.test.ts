@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { listSnapshots } from '@quorate/log/disk/data-directories'
-import type { MemberHistory } from '../../src/persistence/member-history.ts'
+import type { MemberLedger } from '../../src/persistence/member-ledger.ts'
 import { create } from '../replica-fixture.ts'
 import { MemberWorld, write } from './member-world.ts'
 
@@ -16,8 +16,8 @@ test('a Zab repair ends only when the member has the proposals in flight, which 
   other.disk.stall(600_000_000)
   const heal = world.block(damaged, leader)
   assert.throws(() => create(client, '/in-flight'), /did not come/)
-  const history = () => damaged.member['terms'].deployment.history as MemberHistory
-  const inFlight = history().lastZxid
+  const ledger = () => damaged.member['terms'].deployment.ledger as MemberLedger
+  const inFlight = ledger().lastZxid
   damaged.crash()
   for (const { path } of listSnapshots(damaged.disk, '/data/version-2'))
     damaged.disk.uninstall(path)
@@ -25,8 +25,8 @@ test('a Zab repair ends only when the member has the proposals in flight, which 
   damaged.start()
   // The snapshot's installation and the proposal can share one event, so the state is read when the proposal is logged.
   const loggedInRepair: number[] = []
-  const append = history().append.bind(history())
-  history().append = (proposal) => {
+  const append = ledger().append.bind(ledger())
+  ledger().append = (proposal) => {
     if (damaged.member.damage !== undefined) loggedInRepair.push(proposal.zxid)
     append(proposal)
   }

@@ -11,14 +11,14 @@ import { txn } from '@quorate/protocol/txn/txn-records'
 import { makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
 import { DeferredDisk } from '../../../log/test/disk/deferred-disk.ts'
 import { FetchedLogReader } from '../../src/persistence/fetched-log-reader.ts'
-import { indexHistoryLog } from '../../src/persistence/history-log-reader.ts'
+import { indexLedgerLog } from '../../src/persistence/ledger-log-reader.ts'
 import {
   fetchLogPage,
   type LogCursor,
   type LogPage,
   readLogPage,
 } from '../../src/persistence/log-page.ts'
-import { proposals, started } from './disk-history-fixture.ts'
+import { proposals, started } from './disk-ledger-fixture.ts'
 
 /** A log that has the zxids 3 to 9. */
 function filesOf({ time = 0, dataBytes = 1, rolls = false, paddingBytes = 0 }) {
@@ -133,7 +133,7 @@ it('tells the end, a pending place, the start of an epoch and a wiped history ap
     [{ zxid: makeZxid(1, 0) }, last, 'gap'],
     [{ zxid: second + 1 }, last, 'gap'],
   ] as const) {
-    const { head } = readLogPage(member.history, { after, committedZxid })
+    const { head } = readLogPage(member.ledger, { after, committedZxid })
     const outcome = head.type === 'records' ? head.tail.zxid : head.type
     assert.deepEqual(['isPending' in head ? 'pending' : outcome, disk.openCount], [expected, 1])
   }
@@ -156,7 +156,7 @@ it('indexes a large file one slice at a time, and a small one not at all', () =>
   const { plain: disk, ...rest } = filesOf({ dataBytes: 1_200_000, paddingBytes: 63_000_000 })
   const files = { ...rest, disk }
   assert.deepEqual(
-    [3, 8].map((zxid) => indexHistoryLog(files, zxid)),
+    [3, 8].map((zxid) => indexLedgerLog(files, zxid)),
     [true, false],
   )
   assert.deepEqual([files.places.find('/log/log.3', Infinity)?.zxid, disk.openCount], [7, 0])
@@ -168,7 +168,7 @@ it('surveys the log in the background, and wakes only an open reader', () => {
   const member = started(disk, { backgroundDisk })
   member.log(proposals(0, [1, 2]))
   const logs: OlderLog[] = []
-  member.history.surveyAfter(1, (log) => logs.push(log))
+  member.ledger.surveyAfter(1, (log) => logs.push(log))
   backgroundDisk.finish()
   const readers = [logs[0].readAfter(1)!, logs[0].readAfter(1)!]
   const woken: number[] = []

@@ -8,7 +8,7 @@ import { replicaDefaults, type ReplicaOptions } from '../../src/replica-options.
 import type { SnapshotImage } from '@quorate/tree/snapshot/snapshot-image'
 import { range } from '../../../log/test/log-builder.ts'
 import { PeriodicSnapshots } from '../../src/persistence/periodic-snapshots.ts'
-import { folder, holdSyncs, proposals, started, type TestHistory } from './disk-history-fixture.ts'
+import { folder, holdSyncs, proposals, started, type TestLedger } from './disk-ledger-fixture.ts'
 import { StoredMachine } from './stored-fixture.ts'
 
 /** A disk on which the fsyncs of the log can be delayed. */
@@ -22,37 +22,37 @@ class SlowLog extends MemoryDisk {
   }
 }
 
-function snapshotsOf({ history }: TestHistory, disk: Disk): PeriodicSnapshots {
+function snapshotsOf({ ledger }: TestLedger, disk: Disk): PeriodicSnapshots {
   const driver = {
     writeSnapshot: (image: SnapshotImage, ended: () => void) =>
       writeSnapshot(new SnapshotWriter(disk, folder, image), ended),
     abortSnapshot: () => {},
   }
   const options = { ...replicaDefaults, snapCount: 2, random: () => 0 }
-  return new PeriodicSnapshots(options, driver, history)
+  return new PeriodicSnapshots(options, driver, ledger)
 }
 
 /** A member that has applied 1:1 to 1:4, of which its own log has only 1:1 and 1:2 on its disk; a snapshot is due. */
-function lagging(historyChanges: (snapshots: PeriodicSnapshots) => void = () => {}): {
+function lagging(ledgerChanges: (snapshots: PeriodicSnapshots) => void = () => {}): {
   slow: SlowLog
-  member: TestHistory
+  member: TestLedger
   snapshots: PeriodicSnapshots
 } {
   const slow = new SlowLog()
   let snapshots: PeriodicSnapshots | undefined
   const abortSnapshot = (): void => {
-    if (snapshots !== undefined) historyChanges(snapshots)
+    if (snapshots !== undefined) ledgerChanges(snapshots)
   }
   const member = started(slow, { abortSnapshot })
   snapshots = snapshotsOf(member, slow)
   const all = proposals(1, range(1, 4))
   member.log(all.slice(0, 2))
   slow.isSlow = true
-  for (const one of all.slice(2)) member.history.append(one)
-  member.history.sync(() => {})
+  for (const one of all.slice(2)) member.ledger.append(one)
+  member.ledger.sync(() => {})
   for (const one of all.slice(2)) {
     // A quorum of other servers has logged them.
-    member.history.apply(one)
+    member.ledger.apply(one)
     snapshots.txnApplied(one.bytes.length)
   }
   snapshots.takeDue()
@@ -64,8 +64,8 @@ test('a snapshot is not written before the log has all of its transactions', () 
   const { slow } = lagging()
   slow.crash()
   slow.isSlow = false
-  const { history } = started(slow)
-  assert.equal(history.lastZxid, makeZxid(1, 2))
+  const { ledger } = started(slow)
+  assert.equal(ledger.lastZxid, makeZxid(1, 2))
 })
 
 test('a snapshot is written as soon as the log has caught up', () => {
@@ -81,7 +81,7 @@ test('a snapshot that waits for the log is aborted when its history changes', ()
   slow.catchUp()
   assert.ok(!slow.list(folder).includes('snapshot.100000004'))
   let isOpen = false
-  member.history.openImage((image) => {
+  member.ledger.openImage((image) => {
     isOpen = true
     image.close()
   })
@@ -89,19 +89,19 @@ test('a snapshot that waits for the log is aborted when its history changes', ()
 })
 
 test('a snapshot that becomes due during a history change does not bring back dropped transactions', () => {
-  const { slow, member, snapshots } = lagging((history) => {
-    history.abort()
+  const { slow, member, snapshots } = lagging((ledger) => {
+    ledger.abort()
     // An event-loop iteration ends before the log is closed.
-    history.takeDue()
+    ledger.takeDue()
   })
   for (const { zxid, bytes } of proposals(1, range(5, 8))) {
-    member.history.append({ zxid, bytes })
-    member.history.apply({ zxid, bytes })
+    member.ledger.append({ zxid, bytes })
+    member.ledger.apply({ zxid, bytes })
     snapshots.txnApplied(bytes.length)
   }
-  member.history.truncate(makeZxid(1, 2), (isDone) => assert.ok(isDone))
+  member.ledger.truncate(makeZxid(1, 2), (isDone) => assert.ok(isDone))
   slow.catchUp()
-  assert.equal(member.history.lastZxid, makeZxid(1, 2))
+  assert.equal(member.ledger.lastZxid, makeZxid(1, 2))
   assert.deepEqual(
     slow.list(folder).filter((name) => name.startsWith('snapshot.')),
     ['snapshot.0'],
@@ -119,7 +119,7 @@ function manual(options: Partial<ReplicaOptions> = {}, member = started(new Memo
   const snapshots = new PeriodicSnapshots(
     { ...replicaDefaults, random: () => 0, ...options },
     driver,
-    member.history,
+    member.ledger,
   )
   const ends: unknown[] = []
   const request = (isCommitted = true): void =>
@@ -167,7 +167,7 @@ test('an abort ends the write, the wait for an image and every request', () => {
   for (const isWaiting of [false, true]) {
     const { member, snapshots, writes, ends, request } = manual()
     let other: SnapshotImage | undefined
-    if (isWaiting) member.history.openImage((image) => (other = image))
+    if (isWaiting) member.ledger.openImage((image) => (other = image))
     request()
     request()
     snapshots.abort()

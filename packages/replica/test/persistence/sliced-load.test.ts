@@ -3,17 +3,10 @@ import { test } from 'node:test'
 import { MemoryDisk } from '@quorate/log/disk/memory-disk'
 import type { PausedLoad } from '@quorate/log/recovery/sliced-load'
 import { range } from '../../../log/test/log-builder.ts'
-import {
-  proposals,
-  started,
-  stateOf,
-  streamOf,
-  TestHistory,
-  treeOf,
-} from './disk-history-fixture.ts'
+import { proposals, started, stateOf, streamOf, TestLedger, treeOf } from './disk-ledger-fixture.ts'
 import { StoredMachine } from './stored-fixture.ts'
 
-function pacedHistory() {
+function pacedLedger() {
   const disk = new MemoryDisk()
   const paused: PausedLoad[] = []
   const member = started(disk, { loadSliceBytes: 1_000, pauseLoad: (load) => paused.push(load) })
@@ -26,10 +19,10 @@ function pacedHistory() {
 }
 
 test('a received snapshot is loaded in slices, and each slice is reported', () => {
-  const { disk, member, finish } = pacedHistory()
+  const { disk, member, finish } = pacedLedger()
   const tree = treeOf(proposals(1, range(1, 200)))
   const stream = streamOf(tree)
-  const receiver = member.history.receiveState(tree.lastZxid)
+  const receiver = member.ledger.receiveState(tree.lastZxid)
   receiver.push(stream, 0, stream.length)
   let isInstalled = false
   let reports = 0
@@ -38,13 +31,13 @@ test('a received snapshot is loaded in slices, and each slice is reported', () =
     () => reports++,
   )
   assert.equal(isInstalled, false)
-  assert.equal(member.history.lastZxid, 0, 'the old history stands until the load is complete')
+  assert.equal(member.ledger.lastZxid, 0, 'the old history stands until the load is complete')
   const slices = finish()
   assert.ok(slices >= 15, `${slices} slices`)
   assert.equal(reports, slices)
   assert.ok(isInstalled)
-  assert.equal(stateOf(member.history.tree), stateOf(tree))
-  assert.equal(stateOf(started(disk).history.tree), stateOf(tree))
+  assert.equal(stateOf(member.ledger.tree), stateOf(tree))
+  assert.equal(stateOf(started(disk).ledger.tree), stateOf(tree))
 })
 
 test('no image is opened during a load, and a failure ends the load at once', () => {
@@ -53,8 +46,8 @@ test('no image is opened during a load, and a failure ends the load at once', ()
     const member = started(machine.disk, { ...machine.options(mode), pauseLoad() {} })
     member.replace(treeOf(proposals(1, range(1, 9))))
     for (const method of ['openImage', 'openFileImage'] as const)
-      member.history[method](() => assert.fail('there is no tree'))
-    member.history.upkeep.failStore('test')
+      member.ledger[method](() => assert.fail('there is no tree'))
+    member.ledger.upkeep.failStore('test')
     assert.deepEqual([machine.disk.openCount, machine.openCount], [0, 0])
   }
 })
@@ -66,34 +59,34 @@ test('a replay into a store pauses after each slice, and writes only when the ca
   machine.start().log(logged)
   machine.crash()
   const paused: PausedLoad[] = []
-  const { history } = new TestHistory(machine.disk, {
+  const { ledger } = new TestLedger(machine.disk, {
     ...machine.options(),
     loadSliceBytes: 2 * logged[0].bytes.length,
     pauseLoad: (load) => paused.push(load),
   })
-  history.start(() => {})
+  ledger.start(() => {})
   for (const load of paused) load.resume()
   // One pass checks the log, and another applies it.
-  assert.deepEqual([paused.length, history.storeStatus()?.storedZxid], [6, 0])
+  assert.deepEqual([paused.length, ledger.storeStatus()?.storedZxid], [6, 0])
 })
 
 test('a crash between two slices leaves the old history', () => {
-  const { disk, member, paused } = pacedHistory()
+  const { disk, member, paused } = pacedLedger()
   const old = proposals(1, [1, 2])
   member.log(old)
   assert.equal(member.replace(treeOf(proposals(2, range(1, 200)))), false)
   paused.shift()!.resume()
-  assert.equal(stateOf(started(disk).history.tree), stateOf(treeOf(old)))
+  assert.equal(stateOf(started(disk).ledger.tree), stateOf(treeOf(old)))
 })
 
 test('the snapshot and the log are both reloaded in slices after a truncation', () => {
-  const { disk, member, paused } = pacedHistory()
-  const history = proposals(1, range(1, 200))
-  member.log(history.slice(0, 100))
+  const { disk, member, paused } = pacedLedger()
+  const ledger = proposals(1, range(1, 200))
+  member.log(ledger.slice(0, 100))
   member.snapshot(disk)
-  member.log(history.slice(100))
+  member.log(ledger.slice(100))
   let outcome: boolean | undefined
-  member.history.truncate(history[189].zxid, (isDone) => (outcome = isDone))
+  member.ledger.truncate(ledger[189].zxid, (isDone) => (outcome = isDone))
   const kinds = new Set<string>()
   while (paused.length > 0) {
     assert.equal(outcome, undefined)
@@ -105,5 +98,5 @@ test('the snapshot and the log are both reloaded in slices after a truncation', 
   }
   assert.deepEqual([...kinds], ['snapshot', 'log'])
   assert.equal(outcome, true)
-  assert.equal(stateOf(member.history.tree), stateOf(treeOf(history.slice(0, 190))))
+  assert.equal(stateOf(member.ledger.tree), stateOf(treeOf(ledger.slice(0, 190))))
 })

@@ -5,7 +5,7 @@ import { MemoryDisk, type MemoryDiskOptions } from '@quorate/log/disk/memory-dis
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { VirtualTime } from '../../../consensus/test/world/virtual-time.ts'
 import { DeferredDisk } from '../../../log/test/disk/deferred-disk.ts'
-import { folder, holdSyncs, started } from './disk-history-fixture.ts'
+import { folder, holdSyncs, started } from './disk-ledger-fixture.ts'
 
 const spare = `${folder}/acceptedEpoch.next.tmp`
 
@@ -13,9 +13,9 @@ const spare = `${folder}/acceptedEpoch.next.tmp`
 function memberOf(options: MemoryDiskOptions = {}, disk = new MemoryDisk(options)) {
   const time = new VirtualTime()
   const backgroundDisk = new DeferredDisk(disk)
-  const { history } = started(disk, { backgroundDisk, after: (ms, run) => time.after(ms, run) })
+  const { ledger } = started(disk, { backgroundDisk, after: (ms, run) => time.after(ms, run) })
   for (const name of ['acceptedEpoch', 'currentEpoch'] as const)
-    history.writeEpoch(name, 9, () => {})
+    ledger.writeEpoch(name, 9, () => {})
   const idle = (): void => {
     time.run(1_000)
     backgroundDisk.finish()
@@ -23,12 +23,12 @@ function memberOf(options: MemoryDiskOptions = {}, disk = new MemoryDisk(options
   /** Checks that the epoch survives a power failure, and returns the number of files that were fsynced for it. */
   const accept = (epoch: number): number => {
     const before = disk.syncCount
-    history.writeEpoch('acceptedEpoch', epoch, () => disk.crash())
-    assert.equal(history.acceptedEpoch, epoch)
+    ledger.writeEpoch('acceptedEpoch', epoch, () => disk.crash())
+    assert.equal(ledger.acceptedEpoch, epoch)
     assert.equal(readEpoch(disk, folder, 'acceptedEpoch'), epoch)
     return disk.syncCount - before
   }
-  return { disk, time, backgroundDisk, history, idle, accept }
+  return { disk, time, backgroundDisk, ledger, idle, accept }
 }
 
 for (const [name, epoch, syncCount, change] of [
@@ -64,10 +64,10 @@ for (const isKilled of [false, true])
 
 test('a power failure before the directory is fsynced leaves the old or the new epoch', () => {
   const epochs = [0.01, 0.3, 0.6, 1].map((survival) => {
-    const { disk, history, idle } = memberOf({ random: () => survival })
+    const { disk, ledger, idle } = memberOf({ random: () => survival })
     idle()
     disk.syncNames = () => disk.crash()
-    history.writeEpoch('acceptedEpoch', 10, () => assert.fail('the write was confirmed'))
+    ledger.writeEpoch('acceptedEpoch', 10, () => assert.fail('the write was confirmed'))
     return readEpoch(disk, folder, 'acceptedEpoch')
   })
   assert.deepEqual(new Set(epochs), new Set([9, 10]))
@@ -82,18 +82,18 @@ test('another link to an earlier spare keeps its contents', () => {
 })
 
 test('no spare is begun once the next election has stored an epoch', () => {
-  const { disk, history, idle } = memberOf()
-  history.writeEpoch('acceptedEpoch', 10, () => {})
+  const { disk, ledger, idle } = memberOf()
+  ledger.writeEpoch('acceptedEpoch', 10, () => {})
   idle()
   assert.equal(disk.has(spare), false)
 })
 
 test('a history that has failed writes nothing to a spare that it was opening', () => {
   let isBroken = false
-  const { disk, time, history, idle } = memberOf({ failsSync: () => isBroken })
+  const { disk, time, ledger, idle } = memberOf({ failsSync: () => isBroken })
   time.run(1_000)
   isBroken = true
-  history.writeEpoch('acceptedEpoch', 10, () => {})
+  ledger.writeEpoch('acceptedEpoch', 10, () => {})
   idle()
   assert.equal(disk.contents(spare).length, 0)
 })

@@ -4,7 +4,7 @@ import type { StateImage } from '@quorate/consensus/engine/engine-ports'
 import { listLogs } from '@quorate/log/disk/data-directories'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
-import { folder, holdSyncs, proposals, streamOf, treeOf } from './disk-history-fixture.ts'
+import { folder, holdSyncs, proposals, streamOf, treeOf } from './disk-ledger-fixture.ts'
 import { checkpoint, codeOf, commit, failing, filesOf, StoredMachine } from './stored-fixture.ts'
 
 const all = proposals(1, [1, 2, 3, 4])
@@ -12,30 +12,30 @@ const all = proposals(1, [1, 2, 3, 4])
 function running() {
   const machine = new StoredMachine()
   const member = machine.start()
-  return { machine, member, history: member.history }
+  return { machine, member, ledger: member.ledger }
 }
 
 test('a checkpoint waits for the fsync that covers it, and only a checkpoint rolls the log', () => {
-  const { machine, member, history } = running()
+  const { machine, member, ledger } = running()
   const syncs = holdSyncs(machine.disk, (path) => path.includes('/log.'))
-  history.append(all[0])
-  history.sync(() => {})
-  history.append(all[1])
-  for (const { bytes } of all.slice(0, 2)) history.tree.apply(bytes, 0, bytes.length)
+  ledger.append(all[0])
+  ledger.sync(() => {})
+  ledger.append(all[1])
+  for (const { bytes } of all.slice(0, 2)) ledger.tree.apply(bytes, 0, bytes.length)
   checkpoint(member)
   machine.held = []
   for (const state of ['awaiting-log', 'saving']) {
     syncs.shift()!()
-    assert.equal(history.checkpointState, state)
+    assert.equal(ledger.checkpointState, state)
   }
   machine.release()
   for (const proposal of all.slice(2)) {
-    history.append(proposal)
-    history.apply(proposal)
-    assert.equal(history.checkpointState, 'idle')
+    ledger.append(proposal)
+    ledger.apply(proposal)
+    assert.equal(ledger.checkpointState, 'idle')
     if (proposal === all[3]) {
       checkpoint(member)
-      assert.equal(history.checkpointState, 'awaiting-log')
+      assert.equal(ledger.checkpointState, 'awaiting-log')
     }
     syncs.shift()!()
   }
@@ -44,20 +44,20 @@ test('a checkpoint waits for the fsync that covers it, and only a checkpoint rol
 
 test('an export that is cancelled or outlives its store leaves nothing open, and calls nobody', () => {
   for (const end of ['queued', 'exporting', 'closed', 'failed', 'fallback']) {
-    const { machine, member, history } = running()
+    const { machine, member, ledger } = running()
     let other: StateImage | undefined
     let exportCount = 0
     machine.fault = (operation) => void (operation === 'exportFiles' && exportCount++)
     if (end === 'fallback') {
       machine.fault = failing('exportFiles', 1)
-      history.openImage((image) => (other = image))
+      ledger.openImage((image) => (other = image))
     } else machine.held = []
     if (end === 'queued' || end === 'closed') commit(member, all.slice(0, 1))
-    const opening = history.openFileImage(() => assert.fail(end))!
-    if (end === 'closed') history.close(() => {})
+    const opening = ledger.openFileImage(() => assert.fail(end))!
+    if (end === 'closed') ledger.close(() => {})
     else if (end === 'failed') {
       machine.held!.shift()!()
-      history.upkeep.failStore('test')
+      ledger.upkeep.failStore('test')
       assert.ok(machine.disk.has(`${folder}/checkStore`))
     } else opening.cancel()
     other?.close()
@@ -68,10 +68,10 @@ test('an export that is cancelled or outlives its store leaves nothing open, and
 })
 
 test('an image of files waits for each read, and holds back checkpoints until it is closed', () => {
-  const { machine, member, history } = running()
+  const { machine, member, ledger } = running()
   const images: StateImage[] = []
   const steps = (machine.held = [] as (() => void)[])
-  for (let count = 0; count < 2; count++) history.openFileImage((image) => images.push(image))
+  for (let count = 0; count < 2; count++) ledger.openFileImage((image) => images.push(image))
   while (images.length < 2) steps.pop()!()
   const ready: number[] = []
   for (const [index, image] of images.entries()) {
@@ -81,14 +81,14 @@ test('an image of files waits for each read, and holds back checkpoints until it
   }
   machine.release()
   checkpoint(member)
-  assert.deepEqual([ready, machine.openCount, history.checkpointState], [[1], 2, 'saving'])
+  assert.deepEqual([ready, machine.openCount, ledger.checkpointState], [[1], 2, 'saving'])
 })
 
 test('received files drain once, and a failed write ends their transfer at the next bytes', () => {
   const stream = filesOf(proposals(1, [1, 2, 3, 4], 'a'.repeat(5_000)))
   for (const isHeld of [true, false]) {
-    const { machine, history } = running()
-    const receiver = history.receiveState(all[3].zxid)
+    const { machine, ledger } = running()
+    const receiver = ledger.receiveState(all[3].zxid)
     const queued: number[] = []
     receiver.onDrained = () => queued.push(receiver.queuedBytes)
     if (isHeld) machine.held = []
@@ -106,15 +106,15 @@ test('received files drain once, and a failed write ends their transfer at the n
 test('an abort discards a transfer, but not an installation', () => {
   for (const stream of [filesOf(all), streamOf(treeOf(all))])
     for (const isInstalling of [true, false]) {
-      const { machine, history } = running()
-      const receiver = history.receiveState(all[3].zxid)
+      const { machine, ledger } = running()
+      const receiver = ledger.receiveState(all[3].zxid)
       machine.held = []
       receiver.push(stream, 0, stream.length)
       if (isInstalling) receiver.install(assert.ifError)
       receiver.abort()
       machine.release()
       assert.deepEqual(
-        [history.lastZxid > 0, machine.openCount, machine.disk.openCount],
+        [ledger.lastZxid > 0, machine.openCount, machine.disk.openCount],
         [isInstalling, 1, 0],
       )
     }
@@ -122,11 +122,11 @@ test('an abort discards a transfer, but not an installation', () => {
 
 test('applied nodes are evicted, and a failed prefetch fails the history before its caller', () => {
   for (const count of [0, 1]) {
-    const { machine, member, history } = running()
+    const { machine, member, ledger } = running()
     commit(member, all)
     machine.fault = failing('prefetch', count)
     const seen: number[] = []
-    history.tree.storage!.prefetch([utf8Encode('/n100000001')], () =>
+    ledger.tree.storage!.prefetch([utf8Encode('/n100000001')], () =>
       seen.push(member.failures.length),
     )
     assert.deepEqual(seen, [count])
@@ -135,53 +135,53 @@ test('applied nodes are evicted, and a failed prefetch fails the history before 
 
 test('a failed read in a callback fails the history, and any other exception is passed on', () => {
   for (const method of ['sync', 'openFileImage'] as const) {
-    const { machine, member, history } = running()
+    const { machine, member, ledger } = running()
     commit(member, all.slice(0, 1))
-    history.maintainStore(true)
+    ledger.maintainStore(true)
     machine.fault = failing('get', Infinity)
-    history[method](() => history.tree.apply(all[1].bytes, 0, all[1].bytes.length))
+    ledger[method](() => ledger.tree.apply(all[1].bytes, 0, all[1].bytes.length))
     assert.deepEqual(member.failures.map(codeOf), ['STORE_FAILED'])
-    assert.throws(() => running().history[method](() => assert.fail('a bug')), /a bug/)
+    assert.throws(() => running().ledger[method](() => assert.fail('a bug')), /a bug/)
   }
 })
 
 test('an acknowledgement waits only for a write in flight, and never follows a failure', () => {
-  const { machine, member, history } = running()
+  const { machine, member, ledger } = running()
   let count = 0
-  history.append(all[0])
-  history.tree.apply(all[0].bytes, 0, all[0].bytes.length)
-  history.sync(() => count++)
+  ledger.append(all[0])
+  ledger.tree.apply(all[0].bytes, 0, all[0].bytes.length)
+  ledger.sync(() => count++)
   machine.held = []
   commit(member, all.slice(1, 3))
-  history.sync(() => history.upkeep.failStore('test'))
-  history.sync(() => count++)
+  ledger.sync(() => ledger.upkeep.failStore('test'))
+  ledger.sync(() => count++)
   machine.release()
   assert.deepEqual([count, member.failures.length], [1, 1])
 })
 
 test('a stop waits for the write in flight through any tick, and saves no checkpoint', () => {
-  const { machine, member, history } = running()
+  const { machine, member, ledger } = running()
   commit(member, all)
   machine.held = []
   checkpoint(member)
-  history.close(() => {})
-  history.ticked()
+  ledger.close(() => {})
+  ledger.ticked()
   assert.equal(machine.openCount, 1)
   machine.release()
   assert.deepEqual([machine.openCount, machine.directory.listCheckpoints()], [0, [0]])
 })
 
 test('a write that a failure elsewhere cuts short does not make the next start check the store', () => {
-  const { machine, member, history } = running()
+  const { machine, member, ledger } = running()
   machine.held = []
   commit(member, all.slice(0, 1))
-  history.append(all[3])
+  ledger.append(all[3])
   machine.release()
   assert.equal(machine.disk.has(`${folder}/checkStore`), false)
 })
 
 test('changes that fill the cache are flushed without waiting for a tick', () => {
-  const { member, history } = running()
+  const { member, ledger } = running()
   commit(member, proposals(1, [1, 2], 'a'.repeat(1_048_576)))
-  assert.equal(history.storeStatus()?.flushCount, 2)
+  assert.equal(ledger.storeStatus()?.flushCount, 2)
 })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { range } from '../../../log/test/log-builder.ts'
-import { proposals, started, stateOf, type TestHistory, treeOf } from './disk-history-fixture.ts'
+import { proposals, started, stateOf, type TestLedger, treeOf } from './disk-ledger-fixture.ts'
 import { checkpoint, commit, copy, failing, filesOf, StoredMachine } from './stored-fixture.ts'
 
 const all = proposals(1, range(1, 30))
@@ -22,17 +22,17 @@ function atEveryStep(prepare: (machine: StoredMachine) => () => readonly string[
       machine.crash()
       machine.fault = undefined
       const test = machine.start(mode)
-      const state = stateOf(test.history.tree)
+      const state = stateOf(test.ledger.tree)
       assert.ok(allowed.includes(state), `step ${step}, ${mode}: ${state}`)
       const next = proposals(9, [1])
       commit(test, next)
-      const after = stateOf(test.history.tree)
+      const after = stateOf(test.ledger.tree)
       machine.crash()
-      assert.equal(stateOf(machine.start().history.tree), after)
+      assert.equal(stateOf(machine.start().ledger.tree), after)
     }
 }
 
-function fill(machine: StoredMachine): TestHistory {
+function fill(machine: StoredMachine): TestLedger {
   const test = machine.start()
   commit(test, all.slice(0, 4))
   checkpoint(test)
@@ -83,10 +83,10 @@ describe('a crash at every step', () => {
 
   it('of a truncation leaves a prefix that reaches the truncation point', () => {
     atEveryStep((machine) => {
-      const { history } = fill(machine)
+      const { ledger } = fill(machine)
       return () => {
         let allowed = range(6, 8)
-        history.truncate(zxidAt(6), () => (allowed = [6]))
+        ledger.truncate(zxidAt(6), () => (allowed = [6]))
         return allowed.map(stateAt)
       }
     })

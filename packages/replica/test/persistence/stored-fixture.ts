@@ -5,11 +5,11 @@ import type { Proposal } from '@quorate/consensus/engine/terms'
 import { DiskError } from '@quorate/log/disk/memory-file'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { makeZxid } from '@quorate/protocol/txn/zxid'
-import type { DiskHistoryOptions } from '../../src/persistence/disk-history-options.ts'
+import type { DiskLedgerOptions } from '../../src/persistence/disk-ledger-options.ts'
 import type { KeyValueStore } from '@quorate/tree/stored/ports/key-value-store'
 import type { StoreOperation } from '@quorate/tree/stored/ports/memory-store'
 import { MemoryStoreDirectory } from '@quorate/tree/stored/ports/memory-store-directory'
-import { DyingDisk, started, TestHistory } from './disk-history-fixture.ts'
+import { DyingDisk, started, TestLedger } from './disk-ledger-fixture.ts'
 
 const reads: readonly StoreOperation[] = ['open', 'get', 'scan', 'prefetch', 'openCheckpoint']
 
@@ -55,7 +55,7 @@ export class StoredMachine {
     return this.#open.size
   }
 
-  options(mode: 'stored' | 'memory' = 'stored'): Partial<DiskHistoryOptions> {
+  options(mode: 'stored' | 'memory' = 'stored'): Partial<DiskLedgerOptions> {
     const { directory, cacheBytes } = this
     return {
       store: { directory, cacheBytes, flushTxnCount: 4, migratesToMemory: mode === 'memory' },
@@ -67,16 +67,16 @@ export class StoredMachine {
     }
   }
 
-  start(mode?: 'stored' | 'memory'): TestHistory {
+  start(mode?: 'stored' | 'memory'): TestLedger {
     const test = started(this.disk, this.options(mode))
     assert.equal(this.openCount, mode === 'memory' ? 0 : 1)
     return test
   }
 
   /** Starts without expecting success. */
-  attempt(mode?: 'stored' | 'memory'): TestHistory {
-    const test = new TestHistory(this.disk, this.options(mode))
-    test.history.start(() => {})
+  attempt(mode?: 'stored' | 'memory'): TestLedger {
+    const test = new TestLedger(this.disk, this.options(mode))
+    test.ledger.start(() => {})
     return test
   }
 
@@ -126,17 +126,17 @@ export function codeOf(error: Error | undefined): unknown {
 
 /** Logs and applies each transaction as a term does. `acknowledged` follows each fsync. */
 export function commit(
-  { history, failures }: TestHistory,
+  { ledger, failures }: TestLedger,
   transactions: readonly Proposal[],
   acknowledged?: (transaction: Proposal) => void,
 ): void {
   for (const transaction of transactions) {
-    history.append(transaction)
-    history.sync(() => {
+    ledger.append(transaction)
+    ledger.sync(() => {
       acknowledged?.(transaction)
       if (failures.length > 0) return
-      history.tree.apply(transaction.bytes, 0, transaction.bytes.length)
-      history.maintainStore(true)
+      ledger.tree.apply(transaction.bytes, 0, transaction.bytes.length)
+      ledger.maintainStore(true)
     })
   }
 }
@@ -156,13 +156,13 @@ export function filesOf(transactions: readonly Proposal[]): Uint8Array {
   const test = machine.start()
   commit(test, transactions)
   let stream!: Uint8Array
-  test.history.openFileImage((image) => (stream = drain(image)))
+  test.ledger.openFileImage((image) => (stream = drain(image)))
   return stream
 }
 
 /** @returns the code of the refusal, or `installed` */
-export function copy({ history }: TestHistory, stream: Uint8Array, count: number): unknown {
-  const receiver = history.receiveState(makeZxid(1, count))
+export function copy({ ledger }: TestLedger, stream: Uint8Array, count: number): unknown {
+  const receiver = ledger.receiveState(makeZxid(1, count))
   let outcome: unknown
   try {
     assert.equal(receiver.push(stream, 0, stream.length), stream.length)
@@ -183,7 +183,7 @@ export function failing(
     operation === kind && count-- > 0 ? new DiskError(code, 'injected') : undefined
 }
 
-export function checkpoint({ history }: TestHistory): void {
-  history.requestCheckpoint()
-  history.maintainStore(true)
+export function checkpoint({ ledger }: TestLedger): void {
+  ledger.requestCheckpoint()
+  ledger.maintainStore(true)
 }

@@ -22,7 +22,7 @@ import { ServerReports } from '../logging/server-reports.ts'
 import { type Machine, thisMachine } from '../machine.ts'
 import { memoryBudgetOf } from '../memory/memory-budget.ts'
 import { SharedPressure } from '../memory/shared-pressure.ts'
-import { DigestSamples, ObservedHistory } from '../monitoring/digest-samples.ts'
+import { DigestSamples, ObservedLedger } from '../monitoring/digest-samples.ts'
 import { ServerHealth } from '../monitoring/server-health.ts'
 import { ServerInspection } from '../monitoring/server-inspection.ts'
 import { ServerMeters } from '../monitoring/server-meters.ts'
@@ -227,7 +227,7 @@ export class ServerCore {
         ensemble: ensemble?.replicaParts(config, this.#isDiskless),
       }),
       leaderServes: ensemble?.config.leaderServes,
-      historyObserver: new ObservedHistory({
+      ledgerObserver: new ObservedLedger({
         digests: config.digestEnabled ? this.#digests : undefined,
         ensemble: ensemble?.terms,
         timer,

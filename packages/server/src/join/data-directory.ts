@@ -27,7 +27,7 @@ import type { Membership } from '@quorate/consensus/quorum/membership'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
 import { groupsDirectory } from '@quorate/log/disk/partition-marker'
 import { rethrow } from '@quorate/log/disk/steps'
-import { historyEntries, moveAside } from '@quorate/log/directory/history-aside'
+import { ledgerEntries, moveAside } from '@quorate/log/directory/ledger-aside'
 import { makeDurableDirectory } from '../disk/durable-directory.ts'
 import { blockingDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
@@ -123,7 +123,7 @@ export class JoinDirectory implements IdentityStore {
     }
     for (const directory of this.#directories)
       if (existsSync(groupsDirectory(directory))) moveToRetired(directory, 'groups')
-    for (const { root, names } of historyEntries(blockingDisk(), this.#places))
+    for (const { root, names } of ledgerEntries(blockingDisk(), this.#places))
       for (const name of names) moveToRetired(root, name)
     for (const path of [logMarkerPath(this.#places.dataDir), join(this.#places.dataDir, 'myid')])
       disk.remove(path, rethrow)

@@ -1,17 +1,17 @@
 /**
- * The replicas whose data is damaged, in dispute or of another history, and their lines in `srvr`. A line names its server, because a server without a quorum
+ * The replicas whose data is damaged, in dispute or of another ledger, and their lines in `srvr`. A line names its server, because a server without a quorum
  * reports its ID nowhere else. It omits the reason, which contains file paths.
  *
- *     line = "Data: " state " server=" id [" group=" id] [the fields of two-histories.ts]
+ *     line = "Data: " state " server=" id [" group=" id] [the fields of two-ledgers.ts]
  */
 import type { ServerReplica } from '@quorate/replica/composition/server-replica'
 import {
   describeChoices,
-  describeHistories,
-  historyFields,
-  parseHistoryFields,
-  type TwoHistories,
-} from './two-histories.ts'
+  describeLedgers,
+  ledgerFields,
+  parseLedgerFields,
+  type TwoLedgers,
+} from './two-ledgers.ts'
 
 export const dataStates = [
   'damaged',
@@ -23,7 +23,7 @@ export const dataStates = [
 ] as const
 /**
  * `damaged`: the replica waits for a repair, or receives it. `unsaved`: it serves, but lacks files that a restart needs.
- * `diverged`: it stays out, because the history of other members lacks its commits. The others are the states of a digest dispute.
+ * `diverged`: it stays out, because the ledger of other members lacks its commits. The others are the states of a digest dispute.
  */
 export type DataState = (typeof dataStates)[number]
 
@@ -33,7 +33,7 @@ export interface DataProblem {
   /** 0 for the root group, and without partitions. */
   readonly group: number
   /** Present in the state `diverged`. */
-  readonly histories?: TwoHistories
+  readonly ledgers?: TwoLedgers
 }
 
 const linePattern = new RegExp(
@@ -50,8 +50,8 @@ export function dataStateOf(replica: ServerReplica): DataState | undefined {
 }
 
 export function dataLines(problems: readonly DataProblem[] = []): string {
-  const lineOf = ({ state, serverId, group, histories }: DataProblem): string =>
-    `Data: ${state} server=${serverId}${group === 0 ? '' : ` group=${group}`}${histories ? historyFields(histories) : ''}\n`
+  const lineOf = ({ state, serverId, group, ledgers }: DataProblem): string =>
+    `Data: ${state} server=${serverId}${group === 0 ? '' : ` group=${group}`}${ledgers ? ledgerFields(ledgers) : ''}\n`
   return problems.map(lineOf).join('')
 }
 
@@ -59,12 +59,12 @@ export function parseDataLines(text: string): DataProblem[] {
   const matches = [...text.matchAll(linePattern)].slice(0, lineCountMax)
   return matches.map(([, state, id, group = 0, fields = '']) => {
     const serverId = Number(id)
-    const histories = parseHistoryFields(serverId, fields)
+    const ledgers = parseLedgerFields(serverId, fields)
     return {
       state: state as DataState,
       serverId,
       group: Number(group),
-      ...(histories && { histories }),
+      ...(ledgers && { ledgers }),
     }
   })
 }
@@ -84,9 +84,9 @@ const explanationByState: Readonly<Record<DataState, string>> = {
 }
 
 /** Sentences for `quorate status` and the console. */
-export function describeDataProblem({ state, serverId, group, histories }: DataProblem): string {
+export function describeDataProblem({ state, serverId, group, ledgers }: DataProblem): string {
   const owner = group === 0 ? `server ${serverId}` : `group ${group} on server ${serverId}`
-  const details = histories ? [...describeHistories(histories), ...describeChoices(histories)] : []
+  const details = ledgers ? [...describeLedgers(ledgers), ...describeChoices(ledgers)] : []
   return [`The data of ${owner} ${explanationByState[state]}`, ...details].join(' ')
 }
 

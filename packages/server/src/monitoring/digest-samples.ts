@@ -1,6 +1,6 @@
 import { lowHalf } from '@quorate/protocol/jute/bytes'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { HistoryObserver } from '@quorate/replica/composition/server-driver'
+import type { LedgerObserver } from '@quorate/replica/composition/server-driver'
 import { Recent } from './recent.ts'
 import type { TxnTracer } from '../core/tracer.ts'
 
@@ -42,7 +42,7 @@ export class DigestSamples {
   }
 }
 
-export interface ObservedHistoryOptions {
+export interface ObservedLedgerOptions {
   /** Undefined if transactions have no digest. */
   readonly digests: DigestSamples | undefined
   /** Undefined on a standalone server, which also records no digests while it replays its log. */
@@ -52,11 +52,11 @@ export interface ObservedHistoryOptions {
 }
 
 /** Feeds the proposal sizes and tree digests that the four-letter words report, and the traces. */
-export class ObservedHistory implements HistoryObserver {
+export class ObservedLedger implements LedgerObserver {
   readonly ignoresReplay = true
-  readonly #options: ObservedHistoryOptions
+  readonly #options: ObservedLedgerOptions
 
-  constructor(options: ObservedHistoryOptions) {
+  constructor(options: ObservedLedgerOptions) {
     this.#options = options
   }
 

@@ -18,14 +18,14 @@ import {
 } from './replica-figures.ts'
 import type { SummaryView } from './server-meters.ts'
 import { type LearnerLag, learnerLags } from './server-metrics.ts'
-import { historiesOf, type TwoHistories } from './two-histories.ts'
+import { ledgersOf, type TwoLedgers } from './two-ledgers.ts'
 
 export interface GroupFigures {
   readonly summable: ReplicaFigures
   readonly progress?: Progress
   readonly dataState?: DataState | undefined
   readonly repairCount?: number
-  readonly histories?: TwoHistories | undefined
+  readonly ledgers?: TwoLedgers | undefined
   /** A data group has no nodes before its first transaction, so a journal that begins there sets no limit. */
   readonly undoFromMs?: number | undefined
   /** Undefined while the replica has no leader. */
@@ -62,7 +62,7 @@ export function groupFiguresOf(measured: MeasuredReplica): GroupFigures {
     dataState: dataStateOf(replica),
     repairCount: replica.repairCount,
     undoFromMs: journal?.begin.zxid === 0 ? journal.archive?.fromMs : journal?.status().undoFromMs,
-    histories: historiesOf(replica),
+    ledgers: ledgersOf(replica),
     serving: replica.isServing
       ? {
           isLeader: replica.state === 'leading',
@@ -139,7 +139,7 @@ export class HostedFigures {
   }
 
   isDiverged(group: GroupId): boolean {
-    return this.#entryByGroup.get(group)?.figures.histories !== undefined
+    return this.#entryByGroup.get(group)?.figures.ledgers !== undefined
   }
 
   digestsOf(group: GroupId): Iterable<Digest> {

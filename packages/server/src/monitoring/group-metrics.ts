@@ -54,7 +54,7 @@ export const groupMetrics: MetricSet<Groups> = metricSet([
   level(
     'has_data_problem',
     '1 while the replica is damaged, has an unresolved digest mismatch or has another history than its peers, otherwise 0.',
-    ({ dataState, histories }) => Number((dataState ?? histories) !== undefined),
+    ({ dataState, ledgers }) => Number((dataState ?? ledgers) !== undefined),
   ),
   level('epoch', 'The epoch in which the replica serves.', ({ serving }) => serving?.epoch),
   level(

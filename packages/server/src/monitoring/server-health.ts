@@ -11,7 +11,7 @@ import { DamagedPeers } from './damaged-peers.ts'
 import { type DataProblem, dataStateOf } from './data-problems.ts'
 import type { HostedFigures, ReportedGroup } from './group-figures.ts'
 import type { ServerProgress } from './server-progress.ts'
-import { historiesOf } from './two-histories.ts'
+import { ledgersOf } from './two-ledgers.ts'
 import type { SharedPressure } from '../memory/shared-pressure.ts'
 
 export interface HealthSources {
@@ -121,12 +121,10 @@ export class ServerHealth implements HealthView {
     const serverId = ensemble?.config.serverId ?? 0
     const dataState = dataStateOf(driver.replica)
     return [
-      { group: 0, dataState, histories: historiesOf(driver.replica) },
+      { group: 0, dataState, ledgers: ledgersOf(driver.replica) },
       ...this.#dataGroups,
-    ].flatMap(({ group, dataState: state, histories }): DataProblem[] => [
-      ...(histories === undefined
-        ? []
-        : [{ state: 'diverged' as const, serverId, group, histories }]),
+    ].flatMap(({ group, dataState: state, ledgers }): DataProblem[] => [
+      ...(ledgers === undefined ? [] : [{ state: 'diverged' as const, serverId, group, ledgers }]),
       ...(state === undefined ? [] : [{ state, serverId, group }]),
     ])
   }

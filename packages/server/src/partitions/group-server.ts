@@ -28,7 +28,7 @@ import type { Machine } from '../machine.ts'
 import type { FileMembershipStore } from '../membership-store/file-membership-store.ts'
 import { memoryBudgetOf } from '../memory/memory-budget.ts'
 import { SharedPressure } from '../memory/shared-pressure.ts'
-import { DigestSamples, ObservedHistory } from '../monitoring/digest-samples.ts'
+import { DigestSamples, ObservedLedger } from '../monitoring/digest-samples.ts'
 import { groupFiguresOf } from '../monitoring/group-figures.ts'
 import { ServerMeters } from '../monitoring/server-meters.ts'
 import { termObservers } from '../monitoring/term-observers.ts'
@@ -175,7 +175,7 @@ export class GroupServer {
         this.#group = new GroupReplica({ group, patterns: new UnitPatterns(patterns), parts })
         return this.#group.replica
       },
-      historyObserver: new ObservedHistory({
+      ledgerObserver: new ObservedLedger({
         digests: config.digestEnabled ? this.#digests : undefined,
         ensemble: terms,
         timer,

@@ -5,7 +5,7 @@ import type { Disk } from '@quorate/log/disk/disk'
 import { StepQueue } from '@quorate/log/disk/steps'
 import type { Recovery } from '@quorate/log/recovery/recovery'
 import { LoadProgressReporter } from '@quorate/log/recovery/sliced-load'
-import { DiskHistory } from '@quorate/replica/persistence/disk-history'
+import { DiskLedger } from '@quorate/replica/persistence/disk-ledger'
 import type { Tree } from '@quorate/tree/tree'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
@@ -32,7 +32,7 @@ export async function recoverTree(
   const typedLog: LogSink<LogCode> | undefined = log
   const progress = new LoadProgressReporter((event) => typedLog?.write(event))
   return await new Promise((resolve, reject) => {
-    const history = new DiskHistory({
+    const ledger = new DiskLedger({
       ...storageOf(config, disk, notices),
       membershipWrites: new StepQueue(),
       recentCountMax: 0,
@@ -49,7 +49,7 @@ export async function recoverTree(
         setImmediate(() => load.resume())
       },
     })
-    history.start(() => resolve({ tree: history.tree, recovery: history.recovery! }))
+    ledger.start(() => resolve({ tree: ledger.tree, recovery: ledger.recovery! }))
   })
 }
 

@@ -21,8 +21,8 @@ it('carries both histories of a diverged replica, whichever of their values are 
   const other = fc.record({ serverIds: fc.array(fc.maxSafeNat(), { minLength: 1 }), ...values })
   fc.assert(
     fc.property(own, other, fc.nat(9), (one, two, group) => {
-      const histories = { own: { ...one }, other: { ...two } }
-      const problems = [{ state: 'diverged', serverId: 3, group, histories }] as const
+      const ledgers = { own: { ...one }, other: { ...two } }
+      const problems = [{ state: 'diverged', serverId: 3, group, ledgers }] as const
       assert.deepEqual(parseDataLines(dataLines(problems)), problems)
     }),
   )

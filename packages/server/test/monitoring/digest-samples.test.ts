@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { DigestSamples, ObservedHistory } from '../../src/monitoring/digest-samples.ts'
+import { DigestSamples, ObservedLedger } from '../../src/monitoring/digest-samples.ts'
 
 function txn(digest: bigint): Uint8Array {
   const bytes = Buffer.alloc(40)
@@ -23,7 +23,7 @@ describe('DigestSamples', () => {
 
   it('lists a zxid once if a load replays it again, and needs no copy of the log', () => {
     const digests = new DigestSamples()
-    const observer = new ObservedHistory({ digests, ensemble: { appended() {} } })
+    const observer = new ObservedLedger({ digests, ensemble: { appended() {} } })
     for (const zxid of [128, 256, 384]) observer.applied(zxid, txn(1n), 0, 40)
     observer.replaying(256, txn(2n), 0, 40)
     assert.equal(digests.entries().join(' '), '128,1 256,2')

@@ -25,9 +25,9 @@ function diskWith(files: Readonly<Record<string, string>>): MemoryDisk {
 
 const stored = (name: string): string =>
   readFileSync(new URL(`raft-directory.v1/${name}`, import.meta.url), 'utf8')
-const history = { 'snapshot.0': '', 'log.100000001': '' }
+const ledger = { 'snapshot.0': '', 'log.100000001': '' }
 const raftState = { currentEpoch: stored('currentEpoch'), consensusState: stored('consensusState') }
-const raft = { ...history, ...raftState }
+const raft = { ...ledger, ...raftState }
 
 describe('the engine of a data directory', () => {
   it('is Raft for the files of format 1, and any other server is refused by name', () => {
@@ -45,7 +45,7 @@ describe('the engine of a data directory', () => {
 
   it('is Zab for data or an epoch without a marker, and nothing is added to it', async () => {
     for (const files of [
-      history,
+      ledger,
       { 'snapshot.5': '' },
       { 'received.5': '' },
       { currentEpoch: '3' },
@@ -102,7 +102,7 @@ describe('the engine of a data directory', () => {
   it('is refused when the votes and the log are not both there, or are of a later format', () => {
     for (const [files, message] of [
       [raftState, /but no snapshot or log/],
-      [{ ...history, currentEpoch: raft.currentEpoch }, /consensusState is missing/],
+      [{ ...ledger, currentEpoch: raft.currentEpoch }, /consensusState is missing/],
       [{ ...raft, consensusState: 'format=2\n' }, /newer version/],
       [{ ...raft, currentEpoch: 'quorate/2 raft\n' }, /newer version/],
     ] as const) {
@@ -114,7 +114,7 @@ describe('the engine of a data directory', () => {
   it('is refused by every kind of server during a conversion, even with a damaged record', () => {
     for (const files of [{ 'conversion.json': 'null' }, { currentEpoch: 'quorate/1 converting\n' }])
       for (const config of [standalone, member('zab'), member('raft')])
-        assert.throws(() => checkDirectoryEngine(diskWith({ ...history, ...files }), config), {
+        assert.throws(() => checkDirectoryEngine(diskWith({ ...ledger, ...files }), config), {
           code: 'CONVERSION_UNFINISHED',
           message: /run: quorate convert$/,
         })

@@ -1,6 +1,6 @@
 import {
   basesOf,
-  historyFrom,
+  ledgerFrom,
   logsAfter,
   only,
   purgesEarly,
@@ -20,7 +20,7 @@ const archiveKinds = new Set(['snapshot', 'log', 'checkpoint', 'damaged.snapshot
 /**
  * Judges each removal of a stored file by the promises of the manual, without the product's rule.
  *
- * 1. It leaves a recoverable history.
+ * 1. It leaves a recoverable ledger.
  * 2. A damaged member without a leader removes nothing, except derived files after a write has failed.
  * 3. What the operator asked to keep goes only if that is allowed, space is short, and enough can be freed.
  * 4. A member beside a healthy quorum returns, if its volume holds what it must keep and one more copy.
@@ -74,7 +74,7 @@ function recoveryProblem({ file, files, isStored }: FileRemoved): string | undef
   const logs = only(files, 'log')
   if (file.kind === 'log' && file !== logs[0]) return 'and leaves a gap in the log'
   const base = bases.at(file.kind === 'log' ? 0 : -1)
-  if (base === undefined || !historyFrom(files, base.zxid).includes(file)) return undefined
+  if (base === undefined || !ledgerFrom(files, base.zxid).includes(file)) return undefined
   return `although a recovery from ${base.path} needs it`
 }
 
@@ -126,7 +126,7 @@ function derivedProblem(it: FileRemoved): string | undefined {
 function needProblem(it: FileRemoved): string | undefined {
   if (!isShort(it)) return `without need: it is retained, and ${it.freeBytes} bytes are free`
   const keptZxid = only(it.files, 'snapshot').at(-keptCountOf(it))?.zxid ?? 0
-  const freeBytesMax = it.spaceBytes - sizeOf(historyFrom(it.files, keptZxid))
+  const freeBytesMax = it.spaceBytes - sizeOf(ledgerFrom(it.files, keptZxid))
   if (it.wantedBytes === 0 || freeBytesMax >= it.wantedBytes) return undefined
   return `in vain: at most ${freeBytesMax} of ${it.wantedBytes} bytes can be free`
 }

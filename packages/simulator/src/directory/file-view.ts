@@ -66,7 +66,7 @@ export function logsAfter(logs: readonly FileView[], zxid: Zxid): FileView[] {
 }
 
 /** The snapshots and logs from this zxid on. */
-export function historyFrom(files: readonly FileView[], zxid: Zxid): FileView[] {
+export function ledgerFrom(files: readonly FileView[], zxid: Zxid): FileView[] {
   const snapshots = only(files, 'snapshot', 'checkpoint').filter((file) => file.zxid >= zxid)
   return [...snapshots, ...logsAfter(only(files, 'log'), zxid)]
 }

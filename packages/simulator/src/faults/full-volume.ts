@@ -2,7 +2,7 @@
 import { treeBytesOf } from '@quorate/replica/directory/space-tally'
 import {
   basesOf,
-  historyFrom,
+  ledgerFrom,
   logsAfter,
   only,
   purgesEarly,
@@ -182,7 +182,7 @@ function surplusBytesOf({ directory: { port, retention, replica } }: Machine): n
   const bases = basesOf(files, port.isStored)
   const base = bases.at(replica?.damage === undefined ? -2 : -1)
   // The log that was being written at that snapshot stays too.
-  const kept = historyFrom(files, (base?.zxid ?? 0) - 1)
+  const kept = ledgerFrom(files, (base?.zxid ?? 0) - 1)
   const old = only(files, 'snapshot', 'log', 'damaged.snapshot', 'damaged.log')
   const derived = only(files, 'undo-1/snapshot', 'undo-1/log', 'snapshot.tmp')
   // The next start records the changes in the log after the last snapshot again.

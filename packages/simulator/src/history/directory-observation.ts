@@ -71,10 +71,10 @@ export interface RoomSought extends Pick<
   readonly lackBytes: number
 }
 
-/** The server distrusts its files, fetches a voter's history before it leads, or is asked for its own. */
-export interface HistoryEvent {
-  readonly type: 'historyDistrusted' | 'historyFetching' | 'historyRequested'
+/** The server distrusts its files, fetches a voter's ledger before it leads, or is asked for its own. */
+export interface LedgerEvent {
+  readonly type: 'ledgerDistrusted' | 'ledgerFetching' | 'ledgerRequested'
   readonly server: string
 }
 
-export type DirectoryObservation = FileRemoved | RoomSought | MemberAbsent | HistoryEvent
+export type DirectoryObservation = FileRemoved | RoomSought | MemberAbsent | LedgerEvent

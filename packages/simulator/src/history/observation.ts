@@ -6,12 +6,12 @@
  * member of an ensemble reports:
  *
  *     applied (isReplay)… loaded ── termStarted ── proposed, synced, applied, digest… ── termEnded ─┐
- *              ▲                        ▲   └ in between: proposed, synced, applied, historyCut, loaded
+ *              ▲                        ▲   └ in between: proposed, synced, applied, ledgerTruncated, loaded
  *              │                        └────────────────────────────────────────────────────────────┤
  *              └── the process ends (serverEnded, which ends the term too) ───────────────────────────┘
  *
  * A term is one period of service as leader, follower or observer. Outside a term, a member may apply uncommitted transactions from its
- * log, which a later `historyCut` or `loaded` may discard. During a term, every applied transaction is committed.
+ * log, which a later `ledgerTruncated` or `loaded` may discard. During a term, every applied transaction is committed.
  */
 import type { HardState } from '@quorate/consensus/engine/hard-state'
 import type { EventType } from '@quorate/protocol/client/watch-event'
@@ -265,8 +265,8 @@ export interface ServerStopping {
 }
 
 /** A server truncated its log after `zxid`, as its leader instructed. */
-export interface HistoryCut {
-  readonly type: 'historyCut'
+export interface LedgerTruncated {
+  readonly type: 'ledgerTruncated'
   readonly server: string
   readonly zxid: Zxid
 }
@@ -518,7 +518,7 @@ export interface DataClientEnded {
   readonly client: string
 }
 
-/** A group of a partitioned ensemble has committed a transaction. The combined history has not applied it yet. */
+/** A group of a partitioned ensemble has committed a transaction. The combined ledger has not applied it yet. */
 export interface Committing {
   readonly type: 'committing'
   readonly commit: Commit
@@ -554,7 +554,7 @@ export type Observation =
   | TermEnded
   | ServerStopping
   | ServerEnded
-  | HistoryCut
+  | LedgerTruncated
   | Loaded
   | Settled
   | SessionExpired

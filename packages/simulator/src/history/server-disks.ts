@@ -26,7 +26,7 @@ export class ServerDisks {
   static readonly reads: readonly Observation['type'][] = [
     'synced',
     'loaded',
-    'historyCut',
+    'ledgerTruncated',
     'hardStateOnDisk',
     'serverEnded',
     'termStarted',
@@ -74,7 +74,7 @@ export class ServerDisks {
   observe(observation: Observation): void {
     switch (observation.type) {
       case 'synced':
-      case 'historyCut':
+      case 'ledgerTruncated':
         return this.#endsAt(observation.server, observation.zxid)
       case 'loaded': {
         const { server, cause, view } = observation

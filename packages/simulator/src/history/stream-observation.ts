@@ -99,8 +99,8 @@ export interface Retained {
 }
 
 /** A server's disk is full, or has failed a write of its history. */
-export interface HistoryUnwritable {
-  readonly type: 'historyUnwritable'
+export interface LedgerUnwritable {
+  readonly type: 'ledgerUnwritable'
   readonly server: string
 }
 
@@ -111,4 +111,4 @@ export type StreamObservation =
   | ForgetBegun
   | PastRead
   | Retained
-  | HistoryUnwritable
+  | LedgerUnwritable

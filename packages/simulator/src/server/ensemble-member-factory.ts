@@ -11,7 +11,7 @@ import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { Member, SimulatedMemberDriver } from './simulated-member-driver.ts'
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import type { ZabOptions } from '@quorate/consensus/zab/zab-ports'
-import type { HistorySettings } from '@quorate/replica/composition/disk-storage'
+import type { LedgerSettings } from '@quorate/replica/composition/disk-storage'
 import type { EnsembleParts } from '@quorate/replica/member/ensemble-deployment'
 import type { ReplicaOptions } from '@quorate/replica/replica-options'
 
@@ -29,7 +29,7 @@ export interface EnsembleMemberOptions {
   /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
   readonly isReadOnlyModeEnabled: boolean
   readonly leaderZone?: EnsembleParts['leaderZone']
-  readonly history: HistorySettings
+  readonly ledger: LedgerSettings
 }
 
 /** Ticks are short, so that a short run has many elections and timeouts. */
@@ -104,7 +104,7 @@ export function memberOptions(
       isOwn: preferredIds.includes(serverId),
       stableTicks: 2,
     },
-    history: {
+    ledger: {
       treeOptions: {
         extendedTypesEnabled: true,
         digestMismatched: ({ zxid }) => parts.digestMismatched(zxid),
@@ -136,7 +136,7 @@ export function replicaPartsOf(
     options: options.replica,
     driver,
     isDiskless: zab.isDiskless,
-    storage: { ...options.history, disk, dataDirectory, logDirectory },
+    storage: { ...options.ledger, disk, dataDirectory, logDirectory },
     ensemble: {
       consensus,
       engine: { ...zab, electionHandshakeTimeoutMs, saysAllAddresses },

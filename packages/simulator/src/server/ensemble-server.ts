@@ -403,7 +403,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     if (code !== 'DATA_DAMAGED' && code !== 'STORE_LOST') return
     this.#dataLostAtUs ??= this.world.scheduler.nowUs
     if (this.#isDamaged)
-      return this.world.observe({ type: 'historyDistrusted', server: this.host.name })
+      return this.world.observe({ type: 'ledgerDistrusted', server: this.host.name })
     const message = 'it distrusts files that no fault has damaged'
     this.world.observe({
       type: 'serverFailed',
@@ -502,7 +502,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       this.#remountSoon()
     })
     if (!this.#isDiskless) return
-    world.observe({ type: 'historyUnwritable', server: host.name })
+    world.observe({ type: 'ledgerUnwritable', server: host.name })
     this.#waitForFreeSpace()
   }
 
@@ -550,8 +550,8 @@ export class EnsembleServer extends Machine implements MemberListener {
         snapCount: scaled(world, options.replica.snapCount),
         observer,
       },
-      history: {
-        ...options.history,
+      ledger: {
+        ...options.ledger,
         ...this.directory.configure(options.replica.snapCount),
         store,
       },

@@ -1,4 +1,4 @@
-/** Shows the checkers where the history of one process begins, and counts its reads from disk. */
+/** Shows the checkers where the ledger of one process begins, and counts its reads from disk. */
 import type { ChangeJournal } from '@quorate/replica/change-journal/change-journal'
 import type { Host } from '../host.ts'
 import type { World } from '../world.ts'
@@ -19,7 +19,7 @@ export class RetentionReporter {
     this.#parts = parts
   }
 
-  /** Call it only while the server serves. At other times its history may be changing or uncommitted. */
+  /** Call it only while the server serves. At other times its ledger may be changing or uncommitted. */
   review(journal: ChangeJournal | undefined): void {
     const { world, host, streams } = this.#parts
     const beginZxid = journal?.begin.zxid

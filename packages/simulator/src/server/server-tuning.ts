@@ -83,13 +83,13 @@ export function scaled({ hasBursts, isCrowded }: World, txnCount: number): numbe
 }
 
 export function tuned(options: EnsembleMemberOptions, tuning: ServerTuning): EnsembleMemberOptions {
-  const { replica, zab, history } = options
+  const { replica, zab, ledger } = options
   const places = new LogPlaces(tuning.indexDistanceBytes)
   return {
     ...options,
     replica: { ...replica, ...tuning.replica },
     zab: { ...zab, ...tuning.engine },
-    history: { ...history, logOptions: { ...history.logOptions, places } },
+    ledger: { ...ledger, logOptions: { ...ledger.logOptions, places } },
   }
 }
 

@@ -9,7 +9,7 @@ import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type {
-  HistoryObserver,
+  LedgerObserver,
   ServerDriver,
   TermObserver,
 } from '@quorate/replica/composition/server-driver'
@@ -35,7 +35,7 @@ import {
 } from './simulated-snapshots.ts'
 import type { StreamSettings } from './stream-settings.ts'
 
-export type LoadCause = Parameters<HistoryObserver['loaded']>[1]
+export type LoadCause = Parameters<LedgerObserver['loaded']>[1]
 
 /** The part of a replica that this driver uses. */
 export type DrivenReplica = Pick<
@@ -73,8 +73,8 @@ export interface SimulatedDriverParts {
 /** The checkers are sent the tree's digest once per this many transactions. */
 const digestInterval = 8
 
-export class SimulatedDriver implements ServerDriver, HistoryObserver {
-  readonly historyObserver: HistoryObserver = this
+export class SimulatedDriver implements ServerDriver, LedgerObserver {
+  readonly ledgerObserver: LedgerObserver = this
   readonly termObserver: TermObserver | undefined = undefined
   readonly alignedDelayMs: undefined = undefined
   readonly isShortOfSpace = false
@@ -203,7 +203,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     listener.reported(code)
     host.note('%: %', code, message)
     if (code === 'CHANGES_DISK_FAILED')
-      world.observe({ type: 'historyUnwritable', server: host.name })
+      world.observe({ type: 'ledgerUnwritable', server: host.name })
     if (code === 'CHANGES_DROPPED') this.retention.review(this.#servedJournal)
   }
 

@@ -8,7 +8,7 @@ export interface StreamSettings {
   readonly limits: NonNullable<ReplicaOptions['changeLimits']>
 }
 
-/** A run makes about 10 kB of history per second. No run reaches the default limits. */
+/** A run makes about 10 kB of ledger per second. No run reaches the default limits. */
 const retentions: readonly StreamSettings['journal'][] = [
   { bytesMax: 8_192 },
   { bytesMax: 65_536 },

@@ -71,8 +71,8 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
     if (code === 'SYNCHRONISING' && isSyncKind(kind))
       world.observe({ type: 'synchronised', server, by: nameOf(serverId), kind })
     if (code === 'HISTORY_FETCHING') {
-      world.observe({ type: 'historyFetching', server })
-      world.observe({ type: 'historyRequested', server: nameOf(serverId) })
+      world.observe({ type: 'ledgerFetching', server })
+      world.observe({ type: 'ledgerRequested', server: nameOf(serverId) })
     }
     if (code !== 'LEARNER_SYNC' || typeof lastDelivered !== 'number') return
     const learner = nameOf(serverOfLearner(serverId))
@@ -89,7 +89,7 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
     const { host, world, listener } = this.#parts
     host.note('truncated its log at % and kept its tree', zxid)
     world.reported('HOLD tails truncated')
-    world.observe({ type: 'historyCut', server: host.name, zxid })
+    world.observe({ type: 'ledgerTruncated', server: host.name, zxid })
     listener.tailTruncated?.(zxid)
   }
 
@@ -97,7 +97,8 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
     const { host, world, listener, viewTree } = this.#parts
     const server = host.name
     host.note('loaded the state at %: %', tree.lastZxid, cause)
-    if (cause === 'truncated') world.observe({ type: 'historyCut', server, zxid: tree.lastZxid })
+    if (cause === 'truncated')
+      world.observe({ type: 'ledgerTruncated', server, zxid: tree.lastZxid })
     world.observe({ type: 'loaded', server, cause, view: viewTree(tree) })
     listener.loaded(tree, cause)
   }

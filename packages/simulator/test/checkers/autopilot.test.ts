@@ -16,7 +16,7 @@ import {
   type Steps,
   write,
   zxidOf,
-} from './consensus/log-histories.ts'
+} from './consensus/log-ledgers.ts'
 import { createSessionBody, seconds, txnOf, verdict } from './wrong-chronicle.ts'
 
 /** The voters have the IDs of their machines. An observer is an ID and the number of its machine. */

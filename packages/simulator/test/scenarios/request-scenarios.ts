@@ -84,7 +84,7 @@ export function playRequestScenario(name: RequestScenario, options: PlayOptions)
       ...member,
       zab: { ...member.zab, leaderDiskLagMs: 0, forceSnapshotSync: losesOutcomes },
       replica: { ...member.replica, holdsConnections: true, localSessionsEnabled: false },
-      history: { ...member.history, snapshotOptions: { writesLastZxid: !losesOutcomes } },
+      ledger: { ...member.ledger, snapshotOptions: { writesLastZxid: !losesOutcomes } },
     })
   const light = { clientCount: 4, loadPerSecond: 100, durationMs: 4_000, livenessBoundMs: 3_000 }
   return play({ ...light, createMember, ...options }, requestScenarios[name])

@@ -1,4 +1,4 @@
-/** Engine, election and history in the simulated world, without a replica: what goes wrong here is theirs. */
+/** Engine, election and ledger in the simulated world, without a replica: what goes wrong here is theirs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { reportRun } from '../../src/report.ts'

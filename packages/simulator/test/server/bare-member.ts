@@ -1,4 +1,4 @@
-/** A member without a replica: engine, election and history only. A leader submits something at every tick. */
+/** A member without a replica: engine, election and ledger only. A leader submits something at every tick. */
 import { createEngine } from '@quorate/consensus/create-engine'
 import type { Engine, EngineState } from '@quorate/consensus/engine/engine'
 import type { EngineOptions } from '@quorate/consensus/engine/engine-options'
@@ -16,8 +16,8 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
-import { DiskHistory } from '@quorate/replica/persistence/disk-history'
-import { DisklessHistory } from '@quorate/replica/persistence/diskless-history'
+import { DiskLedger } from '@quorate/replica/persistence/disk-ledger'
+import { DisklessLedger } from '@quorate/replica/persistence/diskless-ledger'
 import type { Tree } from '@quorate/tree/tree'
 import type { Member, SimulatedMemberDriver } from '../../src/server/simulated-member-driver.ts'
 import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
@@ -29,7 +29,7 @@ export class BareMember implements Member, ConsensusHost {
   readonly enforcesGrants = undefined
   readonly #driver: SimulatedMemberDriver
   readonly #serverId: number
-  readonly #history: DiskHistory | DisklessHistory
+  readonly #ledger: DiskLedger | DisklessLedger
   #engine: Engine | undefined
   #leading: LeaderTerm | undefined
   #submitted = 0
@@ -40,7 +40,7 @@ export class BareMember implements Member, ConsensusHost {
   ) {
     this.#driver = driver
     this.#serverId = serverId
-    this.#history = new (isDiskless ? DisklessHistory : DiskHistory)({
+    this.#ledger = new (isDiskless ? DisklessLedger : DiskLedger)({
       membershipWrites: driver.membershipWrites,
       disk: driver.disk,
       dataDirectory: driver.dataDirectory,
@@ -52,7 +52,7 @@ export class BareMember implements Member, ConsensusHost {
       after: (delayMs, run) => driver.after(delayMs, run),
       report: (report) => driver.report(report),
       logOptions: { preallocateBytes: 4_096, fileSizeMax: 16_384 },
-      observer: driver.historyObserver,
+      observer: driver.ledgerObserver,
       failed: (error) => driver.failed(error),
       abortSnapshot: () => driver.abortSnapshot(),
       applied() {},
@@ -67,11 +67,11 @@ export class BareMember implements Member, ConsensusHost {
   }
 
   get lastZxid(): Zxid {
-    return this.#history.tree.lastZxid
+    return this.#ledger.tree.lastZxid
   }
 
   get tree(): Tree {
-    return this.#history.tree
+    return this.#ledger.tree
   }
 
   sessionsView(): undefined {
@@ -79,7 +79,7 @@ export class BareMember implements Member, ConsensusHost {
   }
 
   start(done: () => void): void {
-    this.#history.start(() => {
+    this.#ledger.start(() => {
       this.#begin()
       done()
     })
@@ -122,7 +122,7 @@ export class BareMember implements Member, ConsensusHost {
     this.#leading = term
     this.#driver.termObserver?.termStarted('leading', term.epoch, this.#serverId)
     return {
-      deliver: (proposal) => this.#history.apply(proposal),
+      deliver: (proposal) => this.#ledger.apply(proposal),
       requestForwarded: () => {},
       syncAsked: () => {},
       revalidationAsked: () => {},
@@ -132,10 +132,10 @@ export class BareMember implements Member, ConsensusHost {
   }
 
   learningStarted(term: LearnerTerm): LearnerHost {
-    if (this.#history instanceof DiskHistory) this.#history.endRepair()
+    if (this.#ledger instanceof DiskLedger) this.#ledger.endRepair()
     this.#driver.termObserver?.termStarted(term.role, term.epoch, term.leaderId)
     return {
-      deliver: (proposal) => this.#history.apply(proposal),
+      deliver: (proposal) => this.#ledger.apply(proposal),
       syncAnswered: () => {},
       revalidated: () => {},
       sessionMoved: () => {},
@@ -158,11 +158,11 @@ export class BareMember implements Member, ConsensusHost {
 
   #begin(): void {
     const driver = this.#driver
-    const history = this.#history
+    const ledger = this.#ledger
     const options = {
       ...zabDefaults,
       serverId: this.#serverId,
-      isDiskless: history instanceof DisklessHistory,
+      isDiskless: ledger instanceof DisklessLedger,
       tickTimeMs: 200,
       commitLogCount: 50,
       standaloneEnabled: false,
@@ -178,9 +178,9 @@ export class BareMember implements Member, ConsensusHost {
         },
         after: (delayMs, run) => driver.after(delayMs, run),
       },
-      log: history,
-      snapshots: history,
-      hardState: history,
+      log: ledger,
+      snapshots: ledger,
+      hardState: ledger,
       host: this,
       report: (report) => driver.report(report),
       random: () => 0.5,

@@ -41,7 +41,7 @@ export class PipedServer implements RunningServer, ServerDriver {
   readonly address = 'in-memory'
   readonly port = 1
   readonly termObserver: undefined = undefined
-  readonly historyObserver: undefined = undefined
+  readonly ledgerObserver: undefined = undefined
   readonly alignedDelayMs: undefined = undefined
   readonly isShortOfSpace = false
   readonly failure: Promise<ServerError>

@@ -10,7 +10,7 @@ import type {
 } from './suite/engine-ensemble.ts'
 import { membershipOf } from '../../../consensus/test/world/memberships.ts'
 import { MemoryEnsemble } from '../../../consensus/test/world/memory-ensemble.ts'
-import type { MemoryHistory } from '../../../consensus/test/world/memory-history.ts'
+import type { MemoryLedger } from '../../../consensus/test/world/memory-ledger.ts'
 import type { MemoryServer } from '../../../consensus/test/world/memory-server.ts'
 
 /** Which engine runs, and the faults that are injected into it. */
@@ -19,7 +19,7 @@ export interface EngineVariant {
   /** Default: a bare `ZabEngine`. */
   readonly consensus?: EngineName
   readonly host?: (host: EngineHost, server: MemoryServer) => EngineHost
-  readonly History?: typeof MemoryHistory
+  readonly Ledger?: typeof MemoryLedger
   readonly membership?: (membership: Membership) => Membership
   readonly options?: Partial<ZabOptions>
 }
@@ -45,15 +45,15 @@ export function memoryEngine(variant: EngineVariant): EngineUnderTest {
 
 function createEnsemble(plan: EnsemblePlan, variant: EngineVariant): EngineEnsemble {
   const { voters, observers, random, hostOf } = plan
-  const { consensus, History } = variant
+  const { consensus, Ledger } = variant
   const delayMs = (): number => (random() < 0.05 ? random() * 100 : random() * 5)
-  const world = new MemoryEnsemble({ consensus, History, delayMs, random })
+  const world = new MemoryEnsemble({ consensus, Ledger, delayMs, random })
   const plain = membershipOf({ voters, observers })
   const membership = variant.membership?.(plain) ?? plain
   for (const id of [...voters, ...observers]) {
     const server = world.add(id, membership, { ...options, ...variant.options })
     server.replica = variant.host?.(hostOf(id), server) ?? hostOf(id)
-    server.history.recentCountMax = options.commitLogCount
+    server.ledger.recentCountMax = options.commitLogCount
   }
   return {
     get nowMs() {
@@ -69,9 +69,9 @@ function createEnsemble(plan: EnsemblePlan, variant: EngineVariant): EngineEnsem
     holdDisk: (id) => (world.server(id).isDiskHeld = true),
     releaseDisk: (id) => world.server(id).releaseDisk(),
     step: () => world.step(),
-    history: (id) => world.server(id).history.applied,
+    ledger: (id) => world.server(id).ledger.applied,
     isDurable(id, zxid) {
-      const { durableZxid, snapshotZxid, log } = world.server(id).history
+      const { durableZxid, snapshotZxid, log } = world.server(id).ledger
       return zxid <= durableZxid && (zxid <= snapshotZxid || log.some((it) => it.zxid === zxid))
     },
   }

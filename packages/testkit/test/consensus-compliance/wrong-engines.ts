@@ -7,7 +7,7 @@ import type {
   Proposal,
 } from '@quorate/consensus/engine/terms'
 import type { EngineHost, EngineUnderTest } from './suite/engine-ensemble.ts'
-import { MemoryHistory } from '../../../consensus/test/world/memory-history.ts'
+import { MemoryLedger } from '../../../consensus/test/world/memory-ledger.ts'
 import { memoryEngine } from './memory-engine.ts'
 
 export interface WrongEngine {
@@ -71,7 +71,7 @@ function altered<T extends object>(right: T, members: Partial<T> = {}): T {
 type EpochFile = 'currentEpoch' | 'acceptedEpoch'
 
 /** Reports an fsync as complete before it is. */
-class HastyHistory extends MemoryHistory {
+class HastyLedger extends MemoryLedger {
   override sync(done: () => void): void {
     super.sync(() => {})
     done()
@@ -79,14 +79,14 @@ class HastyHistory extends MemoryHistory {
 }
 
 /** Never completes the write of a second epoch. */
-class FirstEpochHistory extends MemoryHistory {
+class FirstEpochLedger extends MemoryLedger {
   override writeEpoch(name: EpochFile, epoch: number, done: () => void): void {
     if (epoch === 1) super.writeEpoch(name, epoch, done)
   }
 }
 
 /** Remembers in memory only which epoch it has accepted. */
-class EpochLosingHistory extends MemoryHistory {
+class EpochLosingLedger extends MemoryLedger {
   override writeEpoch(name: EpochFile, epoch: number, done: () => void): void {
     if (name === 'currentEpoch') return super.writeEpoch(name, epoch, done)
     this.acceptedEpoch = epoch
@@ -95,7 +95,7 @@ class EpochLosingHistory extends MemoryHistory {
 }
 
 /** Comes back without the last transaction it had. */
-class ForgetfulHistory extends MemoryHistory {
+class ForgetfulLedger extends MemoryLedger {
   #isPlanting = false
 
   override crash(): void {
@@ -173,14 +173,14 @@ const wrongDeliveries: readonly WrongEngine[] = [
   {
     engine: memoryEngine({
       name: 'an engine that acknowledges before the sync',
-      History: HastyHistory,
+      Ledger: HastyLedger,
     }),
     fails: ['nothing is delivered while only the leader has it on its disk'],
   },
   {
     engine: memoryEngine({
       name: 'an engine that loses its last transaction in a crash',
-      History: ForgetfulHistory,
+      Ledger: ForgetfulLedger,
     }),
     fails: ['what was delivered survives a power loss on all servers, in an ensemble'],
   },
@@ -188,12 +188,12 @@ const wrongDeliveries: readonly WrongEngine[] = [
     engine: memoryEngine({
       name: 'an engine that keeps the memory of its host',
       consensus: 'standalone',
-      host: (right, { history }) =>
+      host: (right, { ledger }) =>
         wrongBetween({
           leaderTerm: (term) => ({
             submit(proposal) {
               term.submit(proposal)
-              history.log.splice(-1, 1, proposal)
+              ledger.log.splice(-1, 1, proposal)
             },
           }),
         })(right),
@@ -240,7 +240,7 @@ const wrongTerms: readonly WrongEngine[] = [
   {
     engine: memoryEngine({
       name: 'an engine that forgets which epochs it has accepted',
-      History: EpochLosingHistory,
+      Ledger: EpochLosingLedger,
     }),
     fails: ['no epoch is led twice, even when all servers restart repeatedly'],
   },
@@ -273,7 +273,7 @@ const wrongTerms: readonly WrongEngine[] = [
   {
     engine: memoryEngine({
       name: 'an engine that knows one epoch only',
-      History: FirstEpochHistory,
+      Ledger: FirstEpochLedger,
     }),
     fails: ['an ensemble outlives any number of leaders'],
   },

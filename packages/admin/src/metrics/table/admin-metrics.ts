@@ -2,7 +2,7 @@
 import { gauge, secondsOf } from '@quorate/replica/monitoring/metric-set'
 import { dataStates } from '@quorate/server/monitoring/data-problems'
 import { buildVersion } from '@quorate/server/monitoring/server-version'
-import { historyReportOf } from '@quorate/server/monitoring/two-histories'
+import { ledgerReportOf } from '@quorate/server/monitoring/two-ledgers'
 import type { Metric } from '../metric.ts'
 import type { Reading } from '../reading.ts'
 
@@ -65,10 +65,10 @@ export const adminMetrics: readonly Metric[] = [
     'quorate_history_conflict',
     '1 for each diverged replica of this server. The labels give its last zxid, the servers with the other history, and the time of the oldest known transaction of each history.',
     ({ inspection }) =>
-      (inspection?.health.dataProblems ?? []).flatMap(({ group, histories }) => {
-        if (histories === undefined) return []
-        const own = historyReportOf(histories.own)
-        const other = historyReportOf(histories.other)
+      (inspection?.health.dataProblems ?? []).flatMap(({ group, ledgers }) => {
+        if (ledgers === undefined) return []
+        const own = ledgerReportOf(ledgers.own)
+        const other = ledgerReportOf(ledgers.other)
         // The last zxid of a history that serves would begin a new series with each write.
         const labels = {
           group: String(group),

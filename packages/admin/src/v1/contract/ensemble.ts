@@ -21,7 +21,7 @@ const ensembleHealthSchema = z
   )
 export type EnsembleHealth = z.infer<typeof ensembleHealthSchema>
 
-const historySchema = z.object({
+const ledgerSchema = z.object({
   serverIds: z.array(z.number()).describe('The servers that are known to have this history.'),
   lastZxid: z.string().nullable().describe('In hexadecimal with 0x.'),
   since: z.string().nullable().describe('The time of its oldest known transaction, in ISO 8601.'),
@@ -53,7 +53,7 @@ export const ensembleMemberSchema = z.object({
     .optional()
     .describe('Its damaged, disputed or diverged replicas. Absent if there are none.'),
   historyConflicts: z
-    .array(z.object({ group: z.number(), own: historySchema, other: historySchema }))
+    .array(z.object({ group: z.number(), own: ledgerSchema, other: ledgerSchema }))
     .optional()
     .describe(
       'Its replicas that stay out because other servers have another history. Group 0 is the root group, or the only one. Absent if there are none.',

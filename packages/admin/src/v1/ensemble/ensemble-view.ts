@@ -6,7 +6,7 @@ import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
 import { weakPointsOf } from '@quorate/consensus/quorum/weak-points'
 import { isStorageCode } from '@quorate/server/four-letter-words/answer'
 import { describeDataProblem, describeRepairs } from '@quorate/server/monitoring/data-problems'
-import { historyReportOf } from '@quorate/server/monitoring/two-histories'
+import { ledgerReportOf } from '@quorate/server/monitoring/two-ledgers'
 import type { AdminContext } from '../../admin-context.ts'
 import {
   isServing,
@@ -129,9 +129,9 @@ function dataWarningsOf(
 ): Pick<EnsembleMember, 'dataWarnings' | 'historyConflicts' | 'repairWarning'> {
   const own = dataProblems.filter(({ serverId }) => serverId === id)
   const [repairWarning] = describeRepairs(id, repairCount)
-  const historyConflicts = own.flatMap(({ group, histories }) =>
-    histories
-      ? { group, own: historyReportOf(histories.own), other: historyReportOf(histories.other) }
+  const historyConflicts = own.flatMap(({ group, ledgers }) =>
+    ledgers
+      ? { group, own: ledgerReportOf(ledgers.own), other: ledgerReportOf(ledgers.other) }
       : [],
   )
   return {

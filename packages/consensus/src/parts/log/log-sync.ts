@@ -15,45 +15,45 @@ export class LogSync {
   onDurable: ((upTo: Zxid) => void) | undefined
   /** Must be told of each appended record. */
   readonly delay: CommitDelay
-  readonly #history: SyncedLog
+  readonly #ledger: SyncedLog
   readonly #committed: () => Zxid
   #durable: Zxid
   #syncingTo: Zxid = -1
   #isSyncing = false
   #waiting: { readonly upTo: Zxid; readonly done: () => void }[] = []
 
-  constructor(history: SyncedLog, clock: Clock, committed: () => Zxid) {
+  constructor(ledger: SyncedLog, clock: Clock, committed: () => Zxid) {
     this.delay = new CommitDelay(clock, () => this.request())
     this.#committed = committed
-    this.#history = history
-    this.#durable = history.lastZxid
+    this.#ledger = ledger
+    this.#durable = ledger.lastZxid
   }
 
   get durable(): Zxid {
     return this.#durable
   }
 
-  /** The history has been reloaded, so all of it is durable. */
+  /** The ledger has been reloaded, so all of it is durable. */
   reset(): void {
     assertInvariant(!this.#isSyncing, 'the history is not reloaded during an fsync')
-    this.#durable = this.#history.lastZxid
+    this.#durable = this.#ledger.lastZxid
   }
 
   /** Starts an fsync if one is needed, none is in flight and no writers are awaited. */
   request(): void {
-    const upTo = this.#history.lastZxid
+    const upTo = this.#ledger.lastZxid
     if (this.#waiting.length > 0) this.delay.hurry()
     if (this.delay.shouldWait(this.#committed() >= this.#syncingTo)) return
     if (this.#isSyncing || upTo <= this.#durable) return
     this.#isSyncing = true
     this.#syncingTo = upTo
     this.delay.syncStarted()
-    this.#history.sync(() => this.#synced(upTo))
+    this.#ledger.sync(() => this.#synced(upTo))
   }
 
   /** Calls `done` when everything appended so far is durable and no fsync is in flight. */
   flush(done: () => void): void {
-    const upTo = this.#history.lastZxid
+    const upTo = this.#ledger.lastZxid
     if (!this.#isSyncing && upTo <= this.#durable) return done()
     this.#waiting.push({ upTo, done })
     this.request()

@@ -1,5 +1,5 @@
 /**
- * The newest transactions of this server's history, in memory: the committed ones that a briefly disconnected learner may lack (Apache
+ * The newest transactions of this server's ledger, in memory: the committed ones that a briefly disconnected learner may lack (Apache
  * ZooKeeper's committedLog), followed by those that are proposed but not yet delivered.
  *
  * 1. There is no gap: the window holds every transaction after {@link ProposalWindow.floor} up to {@link ProposalWindow.lastZxid}
@@ -158,7 +158,7 @@ export class ProposalWindow {
   }
 
   /**
-   * Where a log that ends at `zxid` leaves this history, if that is at the end of an epoch that has been evicted. The log of a deposed
+   * Where a log that ends at `zxid` leaves this ledger, if that is at the end of an epoch that has been evicted. The log of a deposed
    * leader does so once its successor has filled the window.
    */
   evictedForkOf(zxid: Zxid): Zxid | undefined {

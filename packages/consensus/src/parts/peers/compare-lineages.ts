@@ -1,13 +1,13 @@
 /**
- * Decides from two lineages whether one history lacks what the other has committed (ADR 95).
+ * Decides from two lineages whether one ledger lacks what the other has committed (ADR 95).
  *
- * 1. Only evidence counts. Where runs are unknown, as with Apache ZooKeeper, the histories are taken to agree.
- * 2. A history that is merely behind lacks nothing: a leader can continue it.
- * 3. Two histories that share a run agree up to its start, so only what follows the last shared run is compared.
+ * 1. Only evidence counts. Where runs are unknown, as with Apache ZooKeeper, the ledgers are taken to agree.
+ * 2. A ledger that is merely behind lacks nothing: a leader can continue it.
+ * 3. Two ledgers that share a run agree up to its start, so only what follows the last shared run is compared.
  */
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
-  type HistoryRun,
+  type LedgerRun,
   type Lineage,
   oldestRunCount,
   runCountMax,
@@ -16,7 +16,7 @@ import {
 /** How far the clocks of two leaders may differ before the order of their runs' times is evidence. */
 const clockErrorMsMax = 600_000
 
-/** Whether the committed parts of the two histories have forked, so that neither server may continue the other's. */
+/** Whether the committed parts of the two ledgers have forked, so that neither server may continue the other's. */
 export function haveForked(one: Lineage, other: Lineage): boolean {
   if (reuseZxids(one, other)) return true
   if (supersedes(one, other) || supersedes(other, one)) return false
@@ -26,9 +26,9 @@ export function haveForked(one: Lineage, other: Lineage): boolean {
 }
 
 /**
- * Whether a server would lose committed transactions by taking the source's history, and no operator has chosen that.
+ * Whether a server would lose committed transactions by taking the source's ledger, and no operator has chosen that.
  * @param source undefined for Apache ZooKeeper and earlier releases
- * @param keptZxid where the source wants the history to end, if it has asked for a truncation or sent a snapshot
+ * @param keptZxid where the source wants the ledger to end, if it has asked for a truncation or sent a snapshot
  */
 export function wouldLoseCommits(
   own: Lineage,
@@ -65,10 +65,10 @@ function supersedes(chosen: Lineage, other: Lineage): boolean {
   return chosen.chosenEpoch > other.chosenEpoch && chosen.chosenEpoch > epoch
 }
 
-/** Whether the two have different transactions under one zxid. A choice does not excuse that, since it only ever shortens a history. */
+/** Whether the two have different transactions under one zxid. A choice does not excuse that, since it only ever shortens a ledger. */
 function reuseZxids(one: Lineage, other: Lineage): boolean {
   const sharedZxid = lastSharedRun(one, other)?.firstZxid ?? 0
-  const differs = (run: HistoryRun): boolean => {
+  const differs = (run: LedgerRun): boolean => {
     const twin = other.runs.find(({ firstZxid }) => firstZxid === run.firstZxid)
     if (twin === undefined || run.firstZxid < sharedZxid) return false
     if (run.timeMs === 0 || twin.timeMs === 0 || run.timeMs === twin.timeMs) return false
@@ -77,8 +77,8 @@ function reuseZxids(one: Lineage, other: Lineage): boolean {
   return one.runs.some(differs) || hasRunAlone(one, other) || hasRunAlone(other, one)
 }
 
-/** Whether the run may be known only from an old log file. Apache ZooKeeper keeps those when it takes another history from its leader. */
-function mayBeLeftOver({ firstZxid, previousZxid }: HistoryRun, { lastZxid }: Lineage): boolean {
+/** Whether the run may be known only from an old log file. Apache ZooKeeper keeps those when it takes another ledger from its leader. */
+function mayBeLeftOver({ firstZxid, previousZxid }: LedgerRun, { lastZxid }: Lineage): boolean {
   return previousZxid < 0 && epochOf(firstZxid) < epochOf(lastZxid)
 }
 
@@ -98,10 +98,10 @@ function hasRunAlone(alone: Lineage, other: Lineage): boolean {
 }
 
 /** Whether `history`, as far as `upTo`, has gone on without a transaction that `holder` has committed. */
-function lacksCommits(history: Lineage, holder: Lineage, upTo: Zxid): boolean {
+function lacksCommits(ledger: Lineage, holder: Lineage, upTo: Zxid): boolean {
   if (!holder.hasCommits) return false
-  const sharedZxid = lastSharedRun(history, holder)?.firstZxid ?? 0
-  const runs = history.runs.filter(
+  const sharedZxid = lastSharedRun(ledger, holder)?.firstZxid ?? 0
+  const runs = ledger.runs.filter(
     ({ firstZxid, previousZxid }) =>
       previousZxid >= 0 && firstZxid > sharedZxid && firstZxid <= upTo,
   )
@@ -113,8 +113,8 @@ function lacksCommits(history: Lineage, holder: Lineage, upTo: Zxid): boolean {
   )
 }
 
-/** Whether a history that begins with this run is younger than the holder's, by its zxids or by its time. */
-function beginsAfter(origin: HistoryRun, holder: Lineage): boolean {
+/** Whether a ledger that begins with this run is younger than the holder's, by its zxids or by its time. */
+function beginsAfter(origin: LedgerRun, holder: Lineage): boolean {
   if (origin.firstZxid > holder.lastZxid) return true
   return holder.runs.some(
     ({ firstZxid, timeMs }) =>
@@ -130,7 +130,7 @@ function commitsOf({ runs, committedZxid }: Lineage): readonly Zxid[] {
   return [...zxids, committedZxid].filter((zxid) => counterOf(zxid) !== 0)
 }
 
-function lastSharedRun(one: Lineage, other: Lineage): HistoryRun | undefined {
+function lastSharedRun(one: Lineage, other: Lineage): LedgerRun | undefined {
   return one.runs.findLast(
     ({ firstZxid, timeMs }) =>
       timeMs !== 0 && other.runs.some((it) => it.firstZxid === firstZxid && it.timeMs === timeMs),

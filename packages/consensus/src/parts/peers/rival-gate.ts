@@ -1,16 +1,16 @@
 /**
- * Keeps a server apart from its rivals: the peers whose history lacks transactions that it has committed, and has gone on without them
+ * Keeps a server apart from its rivals: the peers whose ledger lacks transactions that it has committed, and has gone on without them
  * (ADR 95). The side that has a quorum serves. The other one keeps its files, and waits for an operator.
  *
  * 1. Nothing is stored. Each message of a peer decides again, so the conflict ends when either side gets other data.
  * 2. A refusal looks like a lost connection, so the safety of an engine does not depend on it.
  *
- * Compatibility: an Apache ZooKeeper server takes the history of any leader whose epoch is not below its own, and so may lose its commits
- * or join two histories together.
+ * Compatibility: an Apache ZooKeeper server takes the ledger of any leader whose epoch is not below its own, and so may lose its commits
+ * or join two ledgers together.
  */
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
-import type { HistoryConflict, HistorySummary } from '../../engine/engine.ts'
+import type { LedgerConflict, LedgerSummary } from '../../engine/engine.ts'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { EnginePorts, LogStore } from '../../engine/engine-ports.ts'
 import { ReportLimiter } from '../report-limiter.ts'
@@ -58,7 +58,7 @@ export class RivalGate {
   }
 
   /** Set while this server has had rivals and no term for a tick. A deposed or lagging leader looks like a rival for less than that. */
-  get conflict(): HistoryConflict | undefined {
+  get conflict(): LedgerConflict | undefined {
     if (this.#isInTerm || this.#rivalById.size === 0) return undefined
     const { serverId, tickTimeMs } = this.#options
     const { clock, memberships } = this.#ports
@@ -79,9 +79,9 @@ export class RivalGate {
   }
 
   /**
-   * Takes what a peer says about its history.
-   * @param hasOtherId whether its consensus ID already shows that it has another history
-   * @returns whether that history has forked from this server's. If so, that is logged.
+   * Takes what a peer says about its ledger.
+   * @param hasOtherId whether its consensus ID already shows that it has another ledger
+   * @returns whether that ledger has forked from this server's. If so, that is logged.
    */
   heard(serverId: number, lineage: Lineage | undefined, hasOtherId = false): boolean {
     if (this.#lineageById.size >= serverCountMax) this.#lineageById.clear()
@@ -96,7 +96,7 @@ export class RivalGate {
     return hasForked
   }
 
-  /** Whether that server gets neither a hearing nor a vote: its history has forked, or it has just been refused as a leader again. */
+  /** Whether that server gets neither a hearing nor a vote: its ledger has forked, or it has just been refused as a leader again. */
   excludes(serverId: number): boolean {
     const rival = this.#rivalById.get(serverId)
     if (rival === undefined) return false
@@ -104,8 +104,8 @@ export class RivalGate {
   }
 
   /**
-   * Whether this server must not take the history of that one, as it was last {@link heard}.
-   * @param keptZxid where the peer wants this server's history to end, if it asks for a truncation or sends a snapshot
+   * Whether this server must not take the ledger of that one, as it was last {@link heard}.
+   * @param keptZxid where the peer wants this server's ledger to end, if it asks for a truncation or sends a snapshot
    */
   refusesSource(serverId: number, keptZxid?: Zxid): boolean {
     const own = this.#log.lineage
@@ -144,7 +144,7 @@ export class RivalGate {
     )
   }
 
-  /** This server's log is now a prefix of that server's, so what that one knows about its history holds here too. */
+  /** This server's log is now a prefix of that server's, so what that one knows about its ledger holds here too. */
   matched(serverId: number): void {
     const lineage = this.#lineageById.get(serverId)
     if (lineage !== undefined) this.#log.learnLineage(lineage)
@@ -161,7 +161,7 @@ export class RivalGate {
     this.#termEndedAtMs = this.#ports.clock.nowMs
   }
 
-  /** An operator who accepts a loss on one server accepts the history that it then serves, which may be that of another leader. */
+  /** An operator who accepts a loss on one server accepts the ledger that it then serves, which may be that of another leader. */
   #learnChoices(): void {
     for (const [serverId, { chosenEpoch }] of this.#lineageById) {
       const own = this.#log.lineage
@@ -191,13 +191,13 @@ export class RivalGate {
     })
   }
 
-  #summary(serverId: number, serverIds: readonly number[]): HistorySummary {
+  #summary(serverId: number, serverIds: readonly number[]): LedgerSummary {
     const { lastZxid } = this.#rivalById.get(serverId)!
     return { ...summaryOf(serverIds, this.#lineageById.get(serverId)), lastZxid }
   }
 }
 
-function summaryOf(serverIds: readonly number[], lineage: Lineage | undefined): HistorySummary {
+function summaryOf(serverIds: readonly number[], lineage: Lineage | undefined): LedgerSummary {
   const sinceMs = lineage?.runs.find(({ timeMs }) => timeMs !== 0)?.timeMs
   return { serverIds, lastZxid: lineage?.lastZxid, sinceMs }
 }

@@ -21,7 +21,7 @@ export interface ElectionHost {
   /** A notification carries a membership newer than the committed one, while looking and with reconfiguration enabled. */
   membershipSeen(text: string): void
   /** Whether this server may vote for that one. */
-  mayLead(serverId: number, history?: Pick<Vote, 'peerEpoch' | 'zxid'>): boolean
+  mayLead(serverId: number, ledger?: Pick<Vote, 'peerEpoch' | 'zxid'>): boolean
   /** An upper estimate of the round trip to the other voters. */
   roundTripMs(): number
   /** What this server's notifications announce. */

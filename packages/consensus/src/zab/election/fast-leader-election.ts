@@ -47,7 +47,7 @@ import { RecentAnswers } from './recent-answers.ts'
 import { ReserveCandidate, ReserveFallback } from './reserve-candidate.ts'
 
 /** The zxid of a server that has lost its data. */
-const noHistory = -1
+const noLedger = -1
 /** A higher round could not safely be incremented. */
 const roundMax = 2 ** 52
 /** Keeps the finalization wait below the patience of `LeaderAvoidance`, which restarts the election. */
@@ -225,7 +225,7 @@ export class FastLeaderElection {
     }
   }
 
-  /** The sender has another history, so its vote does not count. It is answered like a non-voter, so that it learns of the conflict too. */
+  /** The sender has another ledger, so its vote does not count. It is answered like a non-voter, so that it learns of the conflict too. */
   rivalHeard(from: number, notification: Notification): void {
     if (this.#phase === 'stopped' || this.#phase === 'left') return
     if (electionStateOf(notification) === 'looking') this.#answerNonVoter(from, notification)
@@ -456,14 +456,14 @@ export class FastLeaderElection {
    * rejects votes from earlier rounds, and a quorum may need it. Compatibility: Apache ZooKeeper ignores such a notification.
    */
   #joinRound(round: number): void {
-    if (this.#initial.zxid === noHistory || round <= this.#round || round > roundMax) return
+    if (this.#initial.zxid === noLedger || round <= this.#round || round > roundMax) return
     this.#phase = 'waiting'
     this.#followRound(round)
     this.#propose(this.#initial)
   }
 
   #processLooking(from: number, vote: CastVote): void {
-    if (this.#initial.zxid === noHistory || vote.zxid === noHistory) return
+    if (this.#initial.zxid === noLedger || vote.zxid === noLedger) return
     if (vote.round < this.#round || vote.round > roundMax) return
     // A server that is looking no longer follows a leader.
     const hadLeader = this.#established.delete(from)

@@ -41,7 +41,7 @@ export class ReserveCandidate {
     this.#turnMsMax = turnIntervalsMax * minNotificationIntervalMs
   }
 
-  /** Whether this server's history is ahead of a proposed leader's. If so, it starts to alternate between candidacy and abstention. */
+  /** Whether this server's ledger is ahead of a proposed leader's. If so, it starts to alternate between candidacy and abstention. */
   isAheadOf({ peerEpoch, zxid }: Candidate): boolean {
     const { peerEpoch: ownEpoch, zxid: ownZxid } = this.#self
     const isAhead = peerEpoch < ownEpoch || (peerEpoch === ownEpoch && zxid < ownZxid)
@@ -64,7 +64,7 @@ const patienceIntervals = 4
 
 /**
  * Gives up on reserve candidates that do not win. Voters that never logged the pending configuration cannot vote for one. The active
- * configuration then elects one of its own voters, which fetches the history that it lacks (ADR 0024).
+ * configuration then elects one of its own voters, which fetches the ledger that it lacks (ADR 0024).
  */
 export class ReserveFallback {
   readonly #patienceMs: number

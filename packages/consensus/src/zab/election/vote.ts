@@ -42,7 +42,7 @@ export function peerStateOf(state: ElectionState): number {
  * Whether `candidate` is better than `current`: a higher epoch, then a higher zxid, then a higher ID. A server of weight 0 never wins, and
  * loses to any other server.
  *
- * Compatibility: an Apache server of weight 0 keeps proposing itself if it has the best history. But a pending configuration that gives it
+ * Compatibility: an Apache server of weight 0 keeps proposing itself if it has the best ledger. But a pending configuration that gives it
  * a weight may need its vote for another server, which is the only one that the others can elect.
  */
 export function beats(candidate: Candidate, current: Candidate, quorums: QuorumSystem): boolean {

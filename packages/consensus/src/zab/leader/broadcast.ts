@@ -52,7 +52,7 @@ export class Broadcast implements Replicator {
     const { window, ports, handlers } = this.#parts
     const { zxid, bytes } = proposal
     const kept = window.push(zxid, bytes, 0, bytes.length)
-    ports.history.append(kept)
+    ports.ledger.append(kept)
     this.#parts.logSync.delay.appended(bytes)
     if (membership !== undefined) {
       assertInvariant(this.#pending === undefined, 'one reconfiguration is pending at a time', zxid)
@@ -194,7 +194,7 @@ export class Broadcast implements Replicator {
     const isJoint = lastSeen.version > committed.version && lastSeen.version <= zxid
     assertInvariant(isAt(committed), 'a quorum has each commit on disk')
     assertInvariant(!isJoint || isAt(lastSeen), 'the pending quorum has each later commit')
-    assertInvariant(epochOf(zxid) === ports.history.currentEpoch, 'commits are in this epoch')
+    assertInvariant(epochOf(zxid) === ports.ledger.currentEpoch, 'commits are in this epoch')
     assertInvariant(!isOver(), 'a leader that has ended commits nothing')
   }
 

@@ -30,7 +30,7 @@ export class Departures {
 
   /**
    * How long a leader that has lost its quorum votes only for others: for one election, if a quorum has just left with proposals in flight.
-   * The time is short because those servers may have crashed, and the first to return would then have to fetch this server's history.
+   * The time is short because those servers may have crashed, and the first to return would then have to fetch this server's ledger.
    */
   get givesWayMs(): number {
     const { ports, options, window } = this.#parts

@@ -92,7 +92,7 @@ export class Discovery {
   /**
    * A learner has accepted the epoch.
    * @param currentEpoch −1 if the learner had already accepted it, which does not count as a vote
-   * @returns false if the learner's history is ahead of the leader's, so that the leader must not lead it
+   * @returns false if the learner's ledger is ahead of the leader's, so that the leader must not lead it
    */
   accepted(learner: {
     readonly serverId: number

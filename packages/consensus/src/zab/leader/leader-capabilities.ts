@@ -12,6 +12,6 @@ export function leaderCapabilities({ options, ports }: RoleParts): number {
     PeerCapability.keeperWrites |
     PeerCapability.longMultis |
     (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
-    (ports.history.acceptsStoreFiles ? PeerCapability.storeFiles : 0)
+    (ports.ledger.acceptsStoreFiles ? PeerCapability.storeFiles : 0)
   )
 }

@@ -1,12 +1,12 @@
 /**
- * The leader role: it establishes an epoch, synchronises its learners with its own history, and then orders all writes.
+ * The leader role: it establishes an epoch, synchronises its learners with its own ledger, and then orders all writes.
  *
- * 1. It starts to serve when a quorum of every applicable configuration, itself included, has its whole history on disk. Its own history
+ * 1. It starts to serve when a quorum of every applicable configuration, itself included, has its whole ledger on disk. Its own ledger
  *    was durable when the role began, and it stores currentEpoch before it counts its own vote.
  * 2. It leads as long as a quorum is in sync and responsive. Otherwise it steps down within the limit for heartbeats, or within
  *    syncLimit if its followers send none.
  * 3. After the role has ended, no outstanding request is carried out.
- * 4. It fetches a learner's history only before its epoch is agreed, and never agrees on that epoch afterwards.
+ * 4. It fetches a learner's ledger only before its epoch is agreed, and never agrees on that epoch afterwards.
  */
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { PeerCapability } from '@quorate/protocol/peer/learner-records'
@@ -26,7 +26,7 @@ import { Discovery } from './discovery.ts'
 import { isEmptied, waitingForVoters } from '../emptied-voters.ts'
 import { CommitOffers } from '../../parts/leading/commit-offers.ts'
 import { Handover } from '../../parts/leading/handover.ts'
-import { HistoryFetch } from '../history-transfer/history-fetch.ts'
+import { LedgerFetch } from '../history-transfer/ledger-fetch.ts'
 import { VotersAhead } from '../history-transfer/voters-ahead.ts'
 import type { RoleProgress } from '../leader-avoidance.ts'
 import { leaderCapabilities } from './leader-capabilities.ts'
@@ -49,12 +49,12 @@ export class Leader implements HandlerOwner {
   readonly #learners: ServedLearners
   readonly #discovery: Discovery
   readonly #votersAhead: VotersAhead
-  /** This server's history is being replaced. The role ends when that succeeds or fails. */
+  /** This server's ledger is being replaced. The role ends when that succeeds or fails. */
   #isFetching = false
   readonly #broadcast: Broadcast
   readonly #offers: CommitOffers
   readonly #confirmation: LeadershipConfirmation
-  /** This server's own history and epoch are on disk. */
+  /** This server's own ledger and epoch are on disk. */
   #hasOwnAck = false
   /** The new epoch is stored as acceptedEpoch, so it may be announced. */
   #isEpochKnown = false
@@ -79,7 +79,7 @@ export class Leader implements HandlerOwner {
     this.#parts = parts
     const { ports, options, window, logSync } = parts
     const { serverId } = options
-    const { acceptedEpoch, currentEpoch, lastZxid } = ports.history
+    const { acceptedEpoch, currentEpoch, lastZxid } = ports.ledger
     this.#life = new RoleLife(ports.clock)
     this.#reports = new ReportLimiter(ports)
     this.#startedAtMs = ports.clock.nowMs
@@ -259,7 +259,7 @@ export class Leader implements HandlerOwner {
     const { serverId, peerLastZxid: lastZxid } = handler
     if (!this.#discovery.accepted({ serverId, currentEpoch, lastZxid })) {
       codeProbe('zab.learner-ahead-not-counted')
-      if (!handler.sendsHistory || !this.#quorums.isVoter(serverId))
+      if (!handler.sendsLedger || !this.#quorums.isVoter(serverId))
         return handler.dismiss('its history is ahead of the leader’s')
       return this.#votersAhead.add({ handler, currentEpoch, lastZxid }, this.nowMs)
     }
@@ -332,8 +332,8 @@ export class Leader implements HandlerOwner {
   }
 
   /**
-   * A voter with transactions of a later epoch than this leader's has another history, unless this leader is deposed and is about to lose
-   * its quorum anyway. An election would put that history in the place of what this leader has committed, so the voter stays out.
+   * A voter with transactions of a later epoch than this leader's has another ledger, unless this leader is deposed and is about to lose
+   * its quorum anyway. An election would put that ledger in the place of what this leader has committed, so the voter stays out.
    */
   #mayBeRival({ serverId }: LearnerHandler): boolean {
     const { winner, rivals } = this.#parts
@@ -385,9 +385,9 @@ export class Leader implements HandlerOwner {
   #fixEpoch(): void {
     const epoch = this.#discovery.fixEpoch()
     if (epoch === undefined) return
-    const { history } = this.#parts.ports
+    const { ledger } = this.#parts.ports
     this.#life.run(
-      (done) => history.writeEpoch('acceptedEpoch', epoch, done),
+      (done) => ledger.writeEpoch('acceptedEpoch', epoch, done),
       () => {
         this.#isEpochKnown = true
         this.#progressed()
@@ -399,7 +399,7 @@ export class Leader implements HandlerOwner {
   }
 
   #sendLeaderInfo(handler: LearnerHandler): void {
-    const { acceptedEpoch } = this.#parts.ports.history
+    const { acceptedEpoch } = this.#parts.ports.ledger
     assertInvariant(
       acceptedEpoch === this.#epoch,
       'a leader stores its epoch before it announces it',
@@ -410,8 +410,8 @@ export class Leader implements HandlerOwner {
   }
 
   /**
-   * Compatibility: an Apache ZooKeeper leader rejects a follower whose history is ahead of its own. A Quorate leader that has no
-   * quorum without such a follower fetches its history, if the follower is also a Quorate server.
+   * Compatibility: an Apache ZooKeeper leader rejects a follower whose ledger is ahead of its own. A Quorate leader that has no
+   * quorum without such a follower fetches its ledger, if the follower is also a Quorate server.
    */
   #fetchIfNeeded(): void {
     if (this.#isFetching || this.#discovery.isAgreed) return
@@ -426,7 +426,7 @@ export class Leader implements HandlerOwner {
     if (source === undefined) return
     this.#isFetching = true
     assertInvariant(this.#sync === undefined, 'no history is fetched in an agreed epoch')
-    new HistoryFetch({
+    new LedgerFetch({
       role: this.#parts,
       life: this.#life,
       source,
@@ -437,9 +437,9 @@ export class Leader implements HandlerOwner {
 
   #agree(): void {
     if (this.#isFetching || !this.#isEpochKnown || !this.#discovery.agree()) return
-    const { history } = this.#parts.ports
+    const { ledger } = this.#parts.ports
     this.#life.run(
-      (done) => history.writeEpoch('currentEpoch', this.#epoch, done),
+      (done) => ledger.writeEpoch('currentEpoch', this.#epoch, done),
       () => {
         this.#progressed()
         this.#hasOwnAck = true
@@ -464,7 +464,7 @@ export class Leader implements HandlerOwner {
       'a leader that has fetched a history does not go on in that epoch',
     )
     assertInvariant(this.#discovery.isAgreed && !this.#sync, 'an agreed epoch begins once')
-    applyTail(this.#parts.window, ports.history)
+    applyTail(this.#parts.window, ports.ledger)
     this.#sync = new LearnerSync(this.#parts, this.#epoch, () => this.#isEstablished, this.#offers)
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-sync') this.#beginSync(this.#sync, handler)
@@ -502,7 +502,7 @@ export class Leader implements HandlerOwner {
     const { ports, options, established } = this.#parts
     const { memberships } = ports
     const isNewer = memberships.lastSeen.version > memberships.committed.version
-    const { currentEpoch, lastZxid } = ports.history
+    const { currentEpoch, lastZxid } = ports.ledger
     assertInvariant(
       currentEpoch === this.#epoch && this.#parts.logSync.durable >= lastZxid,
       'a leader serves only with its history and its epoch on disk',

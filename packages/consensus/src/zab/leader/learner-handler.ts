@@ -71,7 +71,7 @@ export interface HandlerOwner {
   outputAppeared(handler: LearnerHandler): void
 }
 
-export interface HistoryReceiver extends Pick<ChannelOwner, 'packetReceived' | 'rawReceived'> {
+export interface LedgerReceiver extends Pick<ChannelOwner, 'packetReceived' | 'rawReceived'> {
   disconnected(reason: string): void
 }
 
@@ -114,16 +114,16 @@ export class LearnerHandler implements Learner, ChannelOwner {
   acceptsStoreFiles = false
   /** The learner accepts SESSIONMOVED. */
   #acceptsMoves = false
-  /** The learner answers FETCHHISTORY. */
-  sendsHistory = false
+  /** The learner answers FETCHLEDGER. */
+  sendsLedger = false
   /** See `PeerCapability.reconfigurable`. */
   isReconfigurable = false
   /** The learner offers to exchange heartbeats once it serves. */
   hasHeartbeats = false
   /** The highest epoch that the learner had accepted when it connected. */
   acceptedEpoch = 0
-  /** Set while the leader fetches this learner's history. The receiver gets all input. */
-  fetch: HistoryReceiver | undefined
+  /** Set while the leader fetches this learner's ledger. The receiver gets all input. */
+  fetch: LedgerReceiver | undefined
   phase: LearnerPhase = 'connected'
   readonly connectedAtMs: number
   /** All of this leader's proposals up to here are on the learner's disk. */
@@ -180,7 +180,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     return this.channel.receivedBytes
   }
 
-  /** Whether the learner has the whole history on disk and follows this server. */
+  /** Whether the learner has the whole ledger on disk and follows this server. */
   get isInSync(): boolean {
     return this.phase === 'in-sync' || this.phase === 'serving'
   }
@@ -347,7 +347,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.acceptsOutcomes = (capabilities & PeerCapability.outcomes) !== 0
     this.acceptsStoreFiles = (capabilities & PeerCapability.storeFiles) !== 0
     this.#acceptsMoves = (capabilities & PeerCapability.fencesMoves) !== 0
-    this.sendsHistory = (capabilities & PeerCapability.sendsHistory) !== 0
+    this.sendsLedger = (capabilities & PeerCapability.sendsLedger) !== 0
     this.isReconfigurable = (capabilities & PeerCapability.reconfigurable) !== 0
     this.hasHeartbeats = (capabilities & PeerCapability.heartbeats) !== 0
     this.backlog.isEnabled = (capabilities & PeerCapability.backlogs) !== 0

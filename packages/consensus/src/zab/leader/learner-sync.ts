@@ -1,4 +1,4 @@
-/** Executes a learner's synchronisation plan: sends the history that it lacks, up to NEWLEADER. Used by leaders and observer masters. */
+/** Executes a learner's synchronisation plan: sends the ledger that it lacks, up to NEWLEADER. Used by leaders and observer masters. */
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
@@ -22,7 +22,7 @@ export class LearnerSync {
   /** Learners for which the log on disk ended before the in-memory window began. They get snapshots. */
   readonly #needingSnapshot = new Set<number>()
 
-  /** @param isEstablished whether a quorum has the epoch's initial history */
+  /** @param isEstablished whether a quorum has the epoch's initial ledger */
   constructor(
     parts: RoleParts,
     epoch: number,
@@ -44,7 +44,7 @@ export class LearnerSync {
     if (after >= window.floor) return this.#begin(handler, undefined, after)
     // The learner waits as it does for a snapshot.
     handler.cancelSnapshot = () => {}
-    surveyLog(ports.history, after, (log) => {
+    surveyLog(ports.ledger, after, (log) => {
       handler.cancelSnapshot = undefined
       if (!handler.isGone) this.#begin(handler, log, after)
     })
@@ -141,7 +141,7 @@ export class LearnerSync {
     if (handler.isGone) return
     // Send nothing until the snapshot is open: it will include everything committed by then.
     handler.phase = 'awaits-sync'
-    const opening = openImageFor(handler, this.#parts.ports.history, (image) => {
+    const opening = openImageFor(handler, this.#parts.ports.ledger, (image) => {
       handler.cancelSnapshot = undefined
       if (handler.isGone) image.close()
       else this.#sendOpenSnapshot(handler, image)
@@ -160,7 +160,7 @@ export class LearnerSync {
   /**
    * An Apache learner keeps its old log, and at its next start replays the entries after the snapshot's zxid. So if it is ahead of this
    * server, the snapshot is labelled with the start of this epoch, which is after all those entries, as an Apache leader does. Until this
-   * leader is established, that label would claim too much: another leader could still start with a different history.
+   * leader is established, that label would claim too much: another leader could still start with a different ledger.
    */
   #zxidOf({ zxid }: StateImage, { isQuorate, peerLastZxid }: LearnerHandler): Zxid {
     return isQuorate || peerLastZxid <= zxid || !this.#isEstablished()

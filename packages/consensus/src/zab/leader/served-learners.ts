@@ -98,7 +98,7 @@ export class ServedLearners {
       protocolVersion: learnerProtocolVersion,
       capabilities:
         capabilities | heartbeats | PeerCapability.unrequestedPings | this.#parts.grants.capability,
-      lineage: handler.isQuorate ? this.#parts.ports.history.lineage : undefined,
+      lineage: handler.isQuorate ? this.#parts.ports.ledger.lineage : undefined,
     })
     handler.beginPhase('has-epoch')
     handler.channel.send(PacketType.leaderInfo, makeZxid(epoch, 0), data)
@@ -108,7 +108,7 @@ export class ServedLearners {
   announceDataHolders(synchronised: LearnerHandler): void {
     const { ports, options } = this.#parts
     if (!synchronised.isObserver) rememberPeers(ports, [synchronised.serverId])
-    const data = encodeDataHolders([options.serverId, ...(ports.history.peersWithData ?? [])])
+    const data = encodeDataHolders([options.serverId, ...(ports.ledger.peersWithData ?? [])])
     for (const { isInSync, capabilities, feed } of this.#handlers)
       if (isInSync && (capabilities & PeerCapability.dataHolders) !== 0)
         feed.send(PacketType.dataHolders, -1, data)

@@ -1,5 +1,5 @@
 /**
- * How a leader synchronises a learner with its own history (LearnerHandler.syncFollower). The first matching row applies:
+ * How a leader synchronises a learner with its own ledger (LearnerHandler.syncFollower). The first matching row applies:
  *
  *     | 0 | snapshots are forced, or the learner asks for one      | SNAP
  *     | 1 | it ends at the last commit or an outstanding proposal  | DIFF, nothing to send
@@ -79,8 +79,8 @@ function planFromWindow({
   if (peer === window.floor || window.has(peer)) return { kind: 'diff', zxid: max, sendAfter: peer }
   // The learner was in sync at the start of an epoch and has logged nothing in it, so there is nothing to truncate.
   if (isNewEpoch(peer)) return { kind: 'diff', zxid: max, sendAfter: peer }
-  // The learner's last transaction is not in this history, such as an old leader's last proposal that reached no other server. If the
-  // history continues in another epoch, the learner may have diverged earlier than it seems, so TRUNC is safe only if the learner checks
+  // The learner's last transaction is not in this ledger, such as an old leader's last proposal that reached no other server. If the
+  // ledger continues in another epoch, the learner may have diverged earlier than it seems, so TRUNC is safe only if the learner checks
   // the truncation point.
   const before = window.lastNotAfter(peer)
   const isWithinEpoch = epochOf(window.firstAfter(peer)) === epochOf(peer)

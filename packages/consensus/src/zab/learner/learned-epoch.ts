@@ -1,8 +1,8 @@
 /**
- * A learner's two promises to a new leader: it accepts the epoch (ACKEPOCH), and later the leader's history (the ACK of NEWLEADER).
+ * A learner's two promises to a new leader: it accepts the epoch (ACKEPOCH), and later the leader's ledger (the ACK of NEWLEADER).
  *
  * 1. acceptedEpoch is on disk before ACKEPOCH.
- * 2. At NEWLEADER the history received so far is made durable, then currentEpoch, and then the ACK is sent (ZOOKEEPER-3911, 4643,
+ * 2. At NEWLEADER the ledger received so far is made durable, then currentEpoch, and then the ACK is sent (ZOOKEEPER-3911, 4643,
  *    4646, 4785).
  * 3. A repair lasts beyond that ACK: the snapshot lacks the proposals in flight, which this server may have acknowledged (ADR 64).
  */
@@ -28,7 +28,7 @@ export class LearnedEpoch {
     this.#parts = parts
     this.#connection = connection
     this.#state = state
-    this.#wasDamaged = parts.ports.history.needsSnapshot
+    this.#wasDamaged = parts.ports.ledger.needsSnapshot
   }
 
   /** 0 until the leader has sent it. */
@@ -59,20 +59,20 @@ export class LearnedEpoch {
   }
 
   accept(): void {
-    const { history } = this.#parts.ports
-    const accepted = history.acceptedEpoch
+    const { ledger } = this.#parts.ports
+    const accepted = ledger.acceptedEpoch
     // A server votes for an epoch only once, and never without a disk or with damaged data.
-    const hasVote = !this.#parts.options.isDiskless && !history.needsSnapshot
+    const hasVote = !this.#parts.options.isDiskless && !ledger.needsSnapshot
     if (!hasVote && this.#epoch > accepted) codeProbe('zab.epoch-vote-withheld')
     if (this.#epoch <= accepted) return this.#acceptEpoch(-1)
     this.#connection.busy(
-      (done) => history.writeEpoch('acceptedEpoch', this.#epoch, done),
-      () => this.#acceptEpoch(hasVote ? history.currentEpoch : -1),
+      (done) => ledger.writeEpoch('acceptedEpoch', this.#epoch, done),
+      () => this.#acceptEpoch(hasVote ? ledger.currentEpoch : -1),
     )
   }
 
   /** Calls `acknowledged` once the ACK of NEWLEADER has been sent. */
-  acceptHistory(acknowledged: () => void): void {
+  acceptLedger(acknowledged: () => void): void {
     codeProbe('zab.history-acceptance-begins')
     const { logSync, ports, rivals } = this.#parts
     rivals.matched(this.#connection.peerId)
@@ -80,14 +80,14 @@ export class LearnedEpoch {
       (done) => logSync.flush(done),
       () =>
         this.#connection.busy(
-          (done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),
+          (done) => ports.ledger.writeEpoch('currentEpoch', this.#epoch, done),
           () => this.#acceptLeader(acknowledged),
         ),
     )
   }
 
   #acceptEpoch(currentEpoch: number): void {
-    const { acceptedEpoch, lastZxid } = this.#parts.ports.history
+    const { acceptedEpoch, lastZxid } = this.#parts.ports.ledger
     assertInvariant(
       acceptedEpoch >= this.#epoch,
       'the epoch is stored before ACKEPOCH',
@@ -102,7 +102,7 @@ export class LearnedEpoch {
 
   #acceptLeader(acknowledged: () => void): void {
     const { logSync, ports } = this.#parts
-    const { currentEpoch, lastZxid } = ports.history
+    const { currentEpoch, lastZxid } = ports.ledger
     assertInvariant(
       logSync.durable >= lastZxid && currentEpoch === this.#epoch,
       'the history and its epoch are durable before NEWLEADER is acknowledged',
@@ -112,7 +112,7 @@ export class LearnedEpoch {
     if (isSimulated())
       assertInvariant(epochOf(lastZxid) <= currentEpoch, 'no entry is of a later epoch')
     if (isSimulated() && this.#wasDamaged)
-      assertInvariant(ports.history.needsSnapshot, 'a repair awaits the proposals in flight')
+      assertInvariant(ports.ledger.needsSnapshot, 'a repair awaits the proposals in flight')
     this.#connection.channel?.send(PacketType.ack, makeZxid(this.#epoch, 0))
     acknowledged()
   }

@@ -1,5 +1,5 @@
 /**
- * Truncates or replaces a learner's history at its leader's request, before any new transaction is accepted.
+ * Truncates or replaces a learner's ledger at its leader's request, before any new transaction is accepted.
  *
  * 1. The disk is changed first, and memory then matches it (ZOOKEEPER-3642, 5094). There is no intermediate state that the server could
  *    serve or vote with.
@@ -13,7 +13,7 @@ import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { truncateTail } from '../../parts/log/log-tail.ts'
 import { describeRefusal } from '../../parts/catch-up/state-transfer.ts'
-import { alignMembershipWithHistory } from '../history-membership.ts'
+import { alignMembershipWithLedger } from '../ledger-membership.ts'
 import { awaitsFirstSync } from '../first-sync.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { StateReceiver } from '../../engine/engine-ports.ts'
@@ -43,10 +43,10 @@ export class LearnedState {
     this.#owner = owner
   }
 
-  /** The leader asked for an impossible truncation or sent a history with a gap, or this server has lost its state. */
+  /** The leader asked for an impossible truncation or sent a ledger with a gap, or this server has lost its state. */
   get needsSnapshot(): boolean {
     const { options, ports } = this.#parts
-    return this.#needsSnapshot || ports.history.needsSnapshot || awaitsFirstSync(options, ports)
+    return this.#needsSnapshot || ports.ledger.needsSnapshot || awaitsFirstSync(options, ports)
   }
 
   /** Handles TRUNC. */
@@ -57,7 +57,7 @@ export class LearnedState {
       (done) =>
         truncateTail(
           window,
-          ports.history,
+          ports.ledger,
           zxid,
           (isDone) => {
             if (isDone) this.#logChanged()
@@ -94,9 +94,9 @@ export class LearnedState {
   /** Handles SNAP, which the snapshot stream follows. */
   begin(zxid: Zxid): void {
     assertInvariant(this.#receiver === undefined, 'one snapshot is received at a time')
-    if (this.#parts.ports.history.needsSnapshot) codeProbe('zab.repair-begins')
+    if (this.#parts.ports.ledger.needsSnapshot) codeProbe('zab.repair-begins')
     else codeProbe('zab.snapshot-transfer-begins')
-    this.#receiver = this.#parts.ports.history.receiveState(zxid)
+    this.#receiver = this.#parts.ports.ledger.receiveState(zxid)
   }
 
   /** Consumes bytes of the stream. @returns the offset after its last byte when it is complete, else −1 */
@@ -155,16 +155,16 @@ export class LearnedState {
     this.#owner.keepAlive()
   }
 
-  /** Resets the in-memory history from the reloaded state, even if the role has ended meanwhile. */
+  /** Resets the in-memory ledger from the reloaded state, even if the role has ended meanwhile. */
   #replaced(): void {
     const { ports, window } = this.#parts
-    window.reset(ports.history.recent, ports.history.lastZxid)
+    window.reset(ports.ledger.recent, ports.ledger.lastZxid)
     this.#logChanged()
   }
 
   #logChanged(): void {
     const { ports, options, logSync } = this.#parts
     logSync.reset()
-    if (options.reconfigEnabled) alignMembershipWithHistory(ports)
+    if (options.reconfigEnabled) alignMembershipWithLedger(ports)
   }
 }

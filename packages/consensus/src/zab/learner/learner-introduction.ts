@@ -17,7 +17,7 @@ const capabilities: number =
   PeerCapability.cumulative |
   PeerCapability.outcomes |
   PeerCapability.fencesMoves |
-  PeerCapability.sendsHistory |
+  PeerCapability.sendsLedger |
   PeerCapability.backlogs |
   PeerCapability.followsSuccessor
 
@@ -34,13 +34,13 @@ export function introduceLearner(
     capabilities:
       capabilities |
       grants.capability |
-      (ports.history.needsSnapshot ? PeerCapability.needsRepair : 0) |
+      (ports.ledger.needsSnapshot ? PeerCapability.needsRepair : 0) |
       (options.hasObserverMasters || isObserver ? 0 : PeerCapability.earlyCommits) |
-      (ports.history.lineage === undefined ? 0 : PeerCapability.dataHolders) |
+      (ports.ledger.lineage === undefined ? 0 : PeerCapability.dataHolders) |
       (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
-      (ports.history.acceptsStoreFiles ? PeerCapability.storeFiles : 0) |
+      (ports.ledger.acceptsStoreFiles ? PeerCapability.storeFiles : 0) |
       (offersHeartbeats(options) ? PeerCapability.heartbeats : 0),
   })
   const type = isObserver ? PacketType.observerInfo : PacketType.followerInfo
-  channel.send(type, makeZxid(ports.history.acceptedEpoch, 0), info)
+  channel.send(type, makeZxid(ports.ledger.acceptedEpoch, 0), info)
 }

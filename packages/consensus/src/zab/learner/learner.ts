@@ -1,10 +1,10 @@
 /**
- * A server that follows or observes: it accepts the leader's epoch, takes over its history, and then logs, acknowledges and
+ * A server that follows or observes: it accepts the leader's epoch, takes over its ledger, and then logs, acknowledges and
  * delivers what the leader sends.
  *
  * 1. No proposal is acknowledged before NEWLEADER is (ZOOKEEPER-4685). {@link LearnedEpoch} says what is durable by then.
- * 2. If the history must be truncated or replaced, that happens before any other packet is processed ({@link LearnedState}).
- * 3. It takes no history that lacks what it has committed (ADR 95).
+ * 2. If the ledger must be truncated or replaced, that happens before any other packet is processed ({@link LearnedState}).
+ * 3. It takes no ledger that lacks what it has committed (ADR 95).
  */
 import { decodeDataHolders, PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
@@ -15,16 +15,16 @@ import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Proposal } from '../../engine/terms.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
-import { HistorySender } from '../history-transfer/history-sender.ts'
+import { LedgerSender } from '../history-transfer/ledger-sender.ts'
 import type { RoleProgress } from '../leader-avoidance.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
-import { HistoryPackets } from './history-packets.ts'
+import { LedgerPackets } from './ledger-packets.ts'
 import { LeaderConnection } from './leader-connection.ts'
 import { LearnedEpoch } from './learned-epoch.ts'
 import { busyHeartbeat, offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 import type { LeaderPhase } from '../../parts/liveness/leader-silence.ts'
 import { applyTail } from '../../parts/log/log-tail.ts'
-import { LearnedHistory } from './learned-history.ts'
+import { LearnedLedger } from './learned-ledger.ts'
 import { LearnedMembership } from './learned-membership.ts'
 import { LearnedState } from './learned-state.ts'
 import { introduceLearner } from './learner-introduction.ts'
@@ -61,19 +61,19 @@ export class Learner implements ChannelOwner {
   #masterSearch: MasterSearch | undefined
   /** Set for a follower that may serve observers. */
   readonly #observerMaster: ObserverMaster | undefined
-  readonly #history: LearnedHistory
+  readonly #ledger: LearnedLedger
   readonly #state: LearnedState
   readonly #membership: LearnedMembership
   readonly #connection: LeaderConnection
-  readonly #packets: HistoryPackets
+  readonly #packets: LedgerPackets
   readonly #epoch: LearnedEpoch
   #phase: Phase = 'connecting'
   /** The leader's NEWLEADER carried no membership. */
   #isLeaderBefore35 = false
   #term: LearningTerm | undefined
   #deferredAck: number | undefined
-  /** Set once the leader has asked for this server's history. The role then never serves. */
-  #sender: HistorySender | undefined
+  /** Set once the leader has asked for this server's ledger. The role then never serves. */
+  #sender: LedgerSender | undefined
 
   /** @param masters set for an observer that may be served by an observer master */
   constructor(
@@ -89,7 +89,7 @@ export class Learner implements ChannelOwner {
     const mayServe = parts.options.hasObserverMasters && !isObserver
     this.#observerMaster = mayServe ? new ObserverMaster(parts) : undefined
     this.#life = new RoleLife(parts.ports.clock)
-    this.#history = new LearnedHistory(parts, {
+    this.#ledger = new LearnedLedger(parts, {
       life: this.#life,
       deliver: (proposal) => this.#deliver(proposal),
       sendAck: (zxid) => {
@@ -127,10 +127,10 @@ export class Learner implements ChannelOwner {
           designatedLeader,
         ),
     })
-    this.#packets = new HistoryPackets({
+    this.#packets = new LedgerPackets({
       life: this.#life,
       window: parts.window,
-      history: this.#history,
+      ledger: this.#ledger,
       membership: this.#membership,
     })
     this.#connection = this.#newConnection()
@@ -139,7 +139,7 @@ export class Learner implements ChannelOwner {
 
   start(): void {
     const { logSync, options } = this.#parts
-    logSync.onDurable = () => this.#history.synced()
+    logSync.onDurable = () => this.#ledger.synced()
     this.#life.every(Math.floor(options.tickTimeMs / 2), (stalledMs) => this.#ticked(stalledMs))
     this.#connection.silence.start(() => this.#beat())
     this.#connection.dial()
@@ -190,7 +190,7 @@ export class Learner implements ChannelOwner {
   turnEnded(): void {
     if (this.#life.isOver) return
     this.#parts.logSync.request()
-    this.#history.commitEarly()
+    this.#ledger.commitEarly()
     this.#observerMaster?.turnEnded()
     this.#connection.channel?.flush()
   }
@@ -305,8 +305,8 @@ export class Learner implements ChannelOwner {
     if (packet.type !== PacketType.leaderInfo) return this.#unexpected(packet.type)
     this.#epoch.takeLeaderInfo(packet)
     if (this.leavesRefusedPeer() || this.#leavesRival()) return
-    this.#history.isCumulative = this.#epoch.leaderHas(PeerCapability.cumulative)
-    const accepted = this.#parts.ports.history.acceptedEpoch
+    this.#ledger.isCumulative = this.#epoch.leaderHas(PeerCapability.cumulative)
+    const accepted = this.#parts.ports.ledger.acceptedEpoch
     // The observer master may follow a leader that the ensemble has since replaced, so try another peer.
     if (this.#epoch.value < accepted && this.#connection.isAtMaster) {
       this.#connection.channel?.close()
@@ -325,8 +325,8 @@ export class Learner implements ChannelOwner {
 
   #leaveStaleLeader(): void {
     const { rivals, ports } = this.#parts
-    const { acceptedEpoch, lastZxid } = ports.history
-    // Only a quorum can have begun the later epoch, so this leader is deposed or has another history.
+    const { acceptedEpoch, lastZxid } = ports.ledger
+    // Only a quorum can have begun the later epoch, so this leader is deposed or has another ledger.
     if (epochOf(lastZxid) > this.#epoch.value) rivals.refused(this.peerId)
     this.#end(
       'EPOCH_STALE',
@@ -347,12 +347,12 @@ export class Learner implements ChannelOwner {
     // The leader is alive, but cannot open a snapshot yet.
     if (type === PacketType.ping) return
     if (this.#sender !== undefined) return this.#unexpected(type)
-    // A damaged history can be neither continued nor sent.
-    if (this.#parts.ports.history.needsSnapshot && type !== PacketType.snap)
+    // A damaged ledger can be neither continued nor sent.
+    if (this.#parts.ports.ledger.needsSnapshot && type !== PacketType.snap)
       return this.#unexpected(type)
-    if (type === PacketType.fetchHistory) {
+    if (type === PacketType.fetchLedger) {
       const leader = { acceptsStoreFiles: this.#epoch.leaderHas(PeerCapability.storeFiles) }
-      this.#sender = new HistorySender(this.#parts, this.#connection.channel!, leader)
+      this.#sender = new LedgerSender(this.#parts, this.#connection.channel!, leader)
       return
     }
     if ((type === PacketType.trunc || type === PacketType.snap) && this.#leavesRival(zxid)) return
@@ -360,7 +360,7 @@ export class Learner implements ChannelOwner {
     switch (type) {
       case PacketType.diff:
         this.#report('DIFF', zxid)
-        return applyTail(this.#parts.window, this.#parts.ports.history)
+        return applyTail(this.#parts.window, this.#parts.ports.ledger)
       case PacketType.trunc:
         this.#report('TRUNC', zxid)
         return this.#state.truncate(zxid)
@@ -391,7 +391,7 @@ export class Learner implements ChannelOwner {
 
   /** Bounds the unwritten log. A learner that is catching up pauses input; a serving one leaves, so that its clients move elsewhere. */
   #limitBacklog(): void {
-    const { waitingBytes } = this.#history
+    const { waitingBytes } = this.#ledger
     const { unwrittenLogBytesMax } = transferLimitsOf(this.#parts.options)
     if (waitingBytes <= unwrittenLogBytesMax || this.#connection.isBusy || this.#life.isOver) return
     const { logSync, options } = this.#parts
@@ -413,12 +413,12 @@ export class Learner implements ChannelOwner {
     if (this.leavesRefusedPeer()) return
     this.#isLeaderBefore35 = start < 0
     if (start >= 0 && end > start) {
-      this.#membership.announced = this.#history.recordProposed(utf8Decode(bytes, start, end))
+      this.#membership.announced = this.#ledger.recordProposed(utf8Decode(bytes, start, end))
       if (this.#life.isOver) return
     }
-    this.#epoch.acceptHistory(() => {
+    this.#epoch.acceptLedger(() => {
       this.#phase = 'in-sync'
-      this.#history.acknowledgeFrom(this.#parts.window.lastDelivered)
+      this.#ledger.acknowledgeFrom(this.#parts.window.lastDelivered)
     })
   }
 
@@ -489,7 +489,7 @@ export class Learner implements ChannelOwner {
         this.#term?.backlog.received(zxid)
         return this.#parts.ports.host.requestTurnEnd()
       case PacketType.commitOffer:
-        this.#history.offeredZxid = zxid
+        this.#ledger.offeredZxid = zxid
         return this.#parts.ports.host.requestTurnEnd()
       case PacketType.sessionMoved:
         return this.#term?.takeMove(bytes, start, end)
@@ -530,7 +530,7 @@ export class Learner implements ChannelOwner {
   /** Until this server serves clients there is no host to deliver to, so the transaction is applied directly. */
   #deliver(proposal: Proposal): void {
     const host = this.#term?.host
-    if (host === undefined) this.#parts.ports.history.apply(proposal)
+    if (host === undefined) this.#parts.ports.ledger.apply(proposal)
     else host.deliver(proposal)
     this.#observerMaster?.delivered(proposal, this.#packets.designatedLeader)
   }

@@ -3,7 +3,7 @@
  *
  * 1. Observers with consecutive IDs start with different voters, which spreads the observers over all of them.
  * 2. If a master accepts the observer but fails to synchronise it, the observer tries the leader, and returns to the masters once the
- *    leader has accepted it. One server may have the history that the observer needs when another does not. The leader may also need the
+ *    leader has accepted it. One server may have the ledger that the observer needs when another does not. The leader may also need the
  *    observer: it may be a voter of a pending configuration, and no master is in sync until that configuration has a quorum.
  */
 import type { MembershipStore } from '../../engine/engine-ports.ts'

@@ -1,5 +1,5 @@
 /**
- * A follower that serves observers on its leader's behalf (ObserverMaster, ZOOKEEPER-3140). It synchronises them with its own history,
+ * A follower that serves observers on its leader's behalf (ObserverMaster, ZOOKEEPER-3140). It synchronises them with its own ledger,
  * sends them what it delivers, and forwards their requests over its own connection to the leader.
  *
  * 1. Observers receive only committed transactions.
@@ -180,7 +180,7 @@ export class ObserverMaster implements HandlerOwner {
     this.#learners.sendLeaderInfo(handler, term.epoch, capabilities)
   }
 
-  /** Synchronises the observer with this follower's history, unless the observer is ahead. */
+  /** Synchronises the observer with this follower's ledger, unless the observer is ahead. */
   #synchronise(handler: LearnerHandler): void {
     const { peerLastZxid } = handler
     const { lastDelivered } = this.#parts.window

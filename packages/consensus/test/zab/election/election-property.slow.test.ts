@@ -54,7 +54,7 @@ class Watch {
     const voters = this.#cast.get(textOf(vote))
     if (voters !== undefined && quorums.isQuorum((voter) => voters.has(voter))) {
       const isAtMost = (voter: number): boolean => {
-        const { lastZxid, currentEpoch } = this.world!.server(voter).history
+        const { lastZxid, currentEpoch } = this.world!.server(voter).ledger
         return order({ leader: voter, zxid: lastZxid, peerEpoch: currentEpoch }, vote) <= 0
       }
       assert.ok(quorums.isQuorum(isAtMost), `${vote.leader} is no worse than a quorum`)
@@ -91,7 +91,7 @@ function textOf({ leader, zxid, round, peerEpoch }: Vote): string {
 interface Plan {
   readonly voters: number
   readonly observers: number
-  readonly histories: readonly { readonly epoch: number; readonly counter: number }[]
+  readonly ledgers: readonly { readonly epoch: number; readonly counter: number }[]
   readonly delays: readonly number[]
   readonly maxNotificationIntervalMs: number
 }
@@ -100,7 +100,7 @@ const plans = (delayMsMax: number): fc.Arbitrary<Plan> =>
   fc.record({
     voters: fc.constantFrom(2, 3, 3, 4, 5, 7),
     observers: fc.constantFrom(0, 0, 1),
-    histories: fc.array(
+    ledgers: fc.array(
       fc.record({ epoch: fc.integer({ min: 0, max: 2 }), counter: fc.integer({ min: 0, max: 3 }) }),
       { minLength: 8, maxLength: 8 },
     ),
@@ -122,8 +122,8 @@ function worldOf(plan: Plan, watch: Watch, isRefusing = true): ElectionWorld {
   })
   watch.world = world
   for (const [i, server] of world.servers.entries()) {
-    const { epoch, counter } = plan.histories[i]
-    server.history = { currentEpoch: epoch, lastZxid: makeZxid(epoch, counter) }
+    const { epoch, counter } = plan.ledgers[i]
+    server.ledger = { currentEpoch: epoch, lastZxid: makeZxid(epoch, counter) }
   }
   return world
 }
@@ -244,10 +244,10 @@ test('when nothing is lost and all begin together, all elect the best in the sam
       }
       world.run(1_000)
       const best = world.servers
-        .map(({ id, history }) => ({
+        .map(({ id, ledger }) => ({
           leader: id,
-          zxid: history.lastZxid,
-          peerEpoch: history.currentEpoch,
+          zxid: ledger.lastZxid,
+          peerEpoch: ledger.currentEpoch,
         }))
         .reduce((one, other) => (order(one, other) > 0 ? one : other))
       assert.equal(watch.decisions.length, plan.voters)

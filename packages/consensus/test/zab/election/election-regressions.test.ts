@@ -203,7 +203,7 @@ test('a leader that has restarted unnoticed is not elected either', () => {
   elect(world, [1, 2, 3])
   for (const { machine } of world.servers) machine.setPeerEpoch(1)
   world.crash(3)
-  world.server(3).history = { lastZxid: makeZxid(1, 8), currentEpoch: 1 }
+  world.server(3).ledger = { lastZxid: makeZxid(1, 8), currentEpoch: 1 }
   world.start(3)
   deliverAll(world)
   assert.equal(world.server(3).machine.state, 'looking')
@@ -211,8 +211,8 @@ test('a leader that has restarted unnoticed is not elected either', () => {
 
 test('ZOOKEEPER-261: a server without its data does not help to elect one that lacks them too', () => {
   const world = worldOf([1, 2, 3])
-  world.server(1).history = { lastZxid: -1, currentEpoch: 0 }
-  world.server(3).history = { lastZxid: makeZxid(1, 8), currentEpoch: 1 }
+  world.server(1).ledger = { lastZxid: -1, currentEpoch: 0 }
+  world.server(3).ledger = { lastZxid: makeZxid(1, 8), currentEpoch: 1 }
   elect(world, [1, 2])
   world.run(10_000)
   deliverAll(world)

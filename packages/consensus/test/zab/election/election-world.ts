@@ -41,7 +41,7 @@ interface Path {
 }
 
 export class TestServer extends MemoryNode {
-  history: ElectionStart = { lastZxid: 0, currentEpoch: 0 }
+  ledger: ElectionStart = { lastZxid: 0, currentEpoch: 0 }
   machine!: FastLeaderElection
   readonly pathById = new Map<number, Path>()
 }
@@ -101,7 +101,7 @@ export class ElectionWorld extends MemoryNetwork<TestServer> {
   start(id: number): void {
     const server = this.server(id)
     server.isUp = true
-    server.machine.start(server.history)
+    server.machine.start(server.ledger)
   }
 
   crash(id: number): void {
@@ -179,7 +179,7 @@ export class ElectionWorld extends MemoryNetwork<TestServer> {
     server.committed = membership
     if (membership.version > server.lastSeen.version) server.lastSeen = membership
     server.machine.stop()
-    server.machine.start(server.history)
+    server.machine.start(server.ledger)
   }
 
   #send(from: number, to: number, notification: Notification): void {

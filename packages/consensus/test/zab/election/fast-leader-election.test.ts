@@ -13,7 +13,7 @@ import { neutralHost } from './neutral-host.ts'
 type Heard = Partial<Notification>
 const { following, leading, observing } = PeerState
 
-/** Server 1 with the history 1:1, in round 1. */
+/** Server 1 with the ledger 1:1, in round 1. */
 function electing(voters = [1, 2, 3], pending?: number[], from: Partial<ElectionStart> = {}) {
   const clock = new VirtualTime()
   const memberships = new MemoryMemberships(membershipOf({ voters }))

@@ -27,8 +27,8 @@ test('quorums of both configurations elect a leader, whatever their logs and sta
     )
     for (const server of servers) world.after(below(2) * below(8_000), () => server.start())
     assert.doesNotThrow(() => settle(world, servers), `seed ${seed}: ${JSON.stringify(situation)}`)
-    for (const { history } of servers)
-      assert.ok(history.lastZxid >= makeZxid(1, possiblyCommitted(situation)), `seed ${seed}`)
+    for (const { ledger } of servers)
+      assert.ok(ledger.lastZxid >= makeZxid(1, possiblyCommitted(situation)), `seed ${seed}`)
   }
 })
 

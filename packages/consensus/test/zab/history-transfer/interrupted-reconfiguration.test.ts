@@ -10,8 +10,8 @@ test('a leader is elected when each log is behind the next', () => {
   for (const server of servers) server.start()
   settle(world, servers)
   assert.equal(world.leader?.id, 3)
-  for (const { history, committed } of servers) {
-    assert.equal(history.lastZxid, makeZxid(1, 3))
+  for (const { ledger, committed } of servers) {
+    assert.equal(ledger.lastZxid, makeZxid(1, 3))
     assert.equal(committed.version, proposedAt)
   }
 })
@@ -25,7 +25,7 @@ test('what the new configuration may have committed alone is kept', () => {
   })
   for (const server of servers) server.start()
   settle(world, servers)
-  for (const { history } of servers) assert.equal(history.lastZxid, makeZxid(1, 3))
+  for (const { ledger } of servers) assert.equal(ledger.lastZxid, makeZxid(1, 3))
 })
 
 test('no server leads without a quorum of a configuration that may be active', () => {
@@ -45,12 +45,12 @@ test('a reconfiguration that a later epoch has discarded is abandoned', () => {
     proposed: [4],
     logLengthById: { 1: 2, 2: 1, 4: 1 },
   })
-  world.server(2).history.plant({ acceptedEpoch: 2 })
-  world.server(4).history.plant({ acceptedEpoch: 2, currentEpoch: 2 })
+  world.server(2).ledger.plant({ acceptedEpoch: 2 })
+  world.server(4).ledger.plant({ acceptedEpoch: 2, currentEpoch: 2 })
   for (const server of servers) server.start()
   settle(world, servers)
-  for (const { history, committed } of servers) {
-    assert.equal(history.lastZxid, makeZxid(1, 1))
+  for (const { ledger, committed } of servers) {
+    assert.equal(ledger.lastZxid, makeZxid(1, 1))
     assert.deepEqual(committed.quorums.voterIds, [1, 2, 3])
   }
 })
@@ -63,7 +63,7 @@ test('the old configuration continues when only its preferred server knows of a 
   })
   for (const server of servers) server.start()
   settle(world, servers)
-  for (const { history } of servers) assert.equal(history.lastZxid, makeZxid(1, 1))
+  for (const { ledger } of servers) assert.equal(ledger.lastZxid, makeZxid(1, 1))
 })
 
 test('either end of a history transfer may crash at any point', () => {
@@ -79,7 +79,7 @@ test('either end of a history transfer may crash at any point', () => {
       world.server(victimId).crash()
       world.server(victimId).start()
       settle(world, servers)
-      for (const { history } of servers) assert.equal(history.lastZxid, makeZxid(1, 3))
+      for (const { ledger } of servers) assert.equal(ledger.lastZxid, makeZxid(1, 3))
     }
   }
 })

@@ -26,7 +26,7 @@ export function ensembleOf(
     const options = { reconfigEnabled: true, standaloneEnabled: false }
     const server = world.add(Number(id), membershipOf({ voters: active }), options)
     const log = Array.from({ length }, (_, at) => entryAt(makeZxid(1, at + 1)))
-    server.history.plant({ ...inEpoch1, log })
+    server.ledger.plant({ ...inEpoch1, log })
     return server
   })
   return { world, servers }

@@ -219,7 +219,7 @@ test('a leader gives way only if a quorum has just left it with proposals in fli
 for (const isOpen of [false, true])
   test(`a leader ${isOpen ? 'closes' : 'does not open'} the snapshot of a learner that has left`, () => {
     const { fixture, leader } = leading()
-    fixture.history.isImageLate = !isOpen
+    fixture.ledger.isImageLate = !isOpen
     const peer = fixture.connect(leader)
     peer.queuedBytes = 2 ** 21
     peer.send(...hello)
@@ -281,8 +281,8 @@ test('a learner gets a snapshot only after the log on disk has turned out to hav
   for (const zxid of [z21, z22]) submit(zxid, peer)
   const sync = () => join(fixture, leader, 3).packets[1]
   assert.deepEqual([sync(), sync()], ['DIFF 2:2', 'DIFF 2:2'])
-  const reader = fixture.history.readAfter(z11)!
-  fixture.history.readAfter = () => ({ ...reader, next: () => false })
+  const reader = fixture.ledger.readAfter(z11)!
+  fixture.ledger.readAfter = () => ({ ...reader, next: () => false })
   assert.deepEqual([sync(), sync()], ['DIFF 2:2', 'SNAP 2:2'])
 })
 
@@ -454,9 +454,9 @@ test('only the snapshot of an Apache learner that is ahead is delayed, or labell
 test('the log on disk is surveyed only for a learner before the window, and not read if that has left', (t) => {
   const { fixture, leader, peer, submit } = leading({ options: { commitLogCount: 1 } })
   const surveyAfter = t.mock.fn()
-  const readAfter = t.mock.method(Object.assign(fixture.history, { surveyAfter }), 'readAfter')
+  const readAfter = t.mock.method(Object.assign(fixture.ledger, { surveyAfter }), 'readAfter')
   for (const zxid of [z21, z22]) submit(zxid, peer)
   for (const lastZxid of [z21, z11]) follow(fixture, leader, { id: 3, ...at11, lastZxid }).hangUp()
-  surveyAfter.mock.calls[0].arguments[1](fixture.history)
+  surveyAfter.mock.calls[0].arguments[1](fixture.ledger)
   assert.deepEqual([surveyAfter.mock.callCount(), readAfter.mock.callCount()], [1, 0])
 })

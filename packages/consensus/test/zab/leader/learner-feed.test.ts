@@ -9,7 +9,7 @@ import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { LearnerFeed } from '../../../src/parts/catch-up/learner-feed.ts'
 import { type HandlerOwner, LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
 import { PacketChannel } from '../../../src/parts/peers/packet-channel.ts'
-import { zxidText } from '../../world/memory-history.ts'
+import { zxidText } from '../../world/memory-ledger.ts'
 
 const nameByType: ReadonlyMap<number, string> = new Map(
   Object.entries(PacketType).map(([name, type]) => [type, name]),

@@ -18,7 +18,7 @@ function ensembleOf(
     const options = { reconfigEnabled: true, standaloneEnabled: false }
     const server = world.add(Number(id), active, options)
     const log = [z11, z12, z13].filter((zxid) => zxid <= lastZxid).map(txnOf)
-    server.history.plant({ ...inEpoch1, log })
+    server.ledger.plant({ ...inEpoch1, log })
     if (lastZxid >= z12)
       server.lastSeen = membershipOf({ voters: memberships.proposed, version: z12 })
     return server
@@ -40,7 +40,7 @@ test('one of them leads when all voters of the active membership lack what it ha
   ] as const) {
     const { world, servers } = ensembleOf(memberships, lastZxidById)
     world.serve(servers)
-    for (const { history } of servers) assert.equal(history.lastZxid, z13)
+    for (const { ledger } of servers) assert.equal(ledger.lastZxid, z13)
   }
 })
 
@@ -53,7 +53,7 @@ test('none of them blocks servers that have a quorum of both memberships without
   world.run(5_000)
   second.start()
   world.runUntilServing(servers)
-  for (const { history } of servers) assert.equal(history.lastZxid, z12)
+  for (const { ledger } of servers) assert.equal(ledger.lastZxid, z12)
 })
 
 test('one without weight does not stand', () => {

@@ -57,7 +57,7 @@ test('ZOOKEEPER-4352: a window that holds a part of the history is not taken for
 test('ZOOKEEPER-3526: reloading the history resets the window', () => {
   // A read-only server in between left a window whose last transaction was before its first, and a learner was truncated by mistake.
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [z11, z12, z13].map(txnOf) } })
-  fixture.window.reset(fixture.history.recent, fixture.history.lastZxid)
+  fixture.window.reset(fixture.ledger.recent, fixture.ledger.lastZxid)
   fixture.window.reset([], z13)
   assert.ok(fixture.window.floor <= fixture.window.lastDelivered)
   const peer = follow(fixture, fixture.lead(), { id: 2, lastZxid: z12, epoch: 1 })
@@ -76,7 +76,7 @@ test('ZOOKEEPER-2846, 2418, 1413: nothing is sent over a gap in the log', () => 
     log: [z13, z14, z15].map(txnOf),
   }
   const fixture = new RoleFixture({ disk, options: { commitLogCount: 1 } })
-  fixture.window.reset(fixture.history.log.slice(-1), z15)
+  fixture.window.reset(fixture.ledger.log.slice(-1), z15)
   const leader = fixture.lead()
   const behind = follow(fixture, leader, { id: 2, lastZxid: z11, epoch: 1 })
   assert.deepEqual(packetsFrom('SNAP', behind.packets)[0], 'SNAP 1:5')

@@ -37,7 +37,7 @@ test('a leader whose log lags behind what it commits hands over, and follows onc
   world.runUntil(() => slow.term?.role === 'following')
   world.run(10_000)
   assert.equal(world.leader!.id, 2)
-  assert.equal(slow.history.lastZxid, world.leader!.history.lastZxid)
+  assert.equal(slow.ledger.lastZxid, world.leader!.ledger.lastZxid)
 })
 
 test('a disk that catches up in time is left alone, and so is one where that is wanted', () => {
@@ -104,15 +104,15 @@ test('what was proposed before it hands over is committed, and what comes then i
   for (const id of [1, 2]) world.server(id).isDiskHeld = true
   slow.submit('b')
   world.run(260)
-  const { lastZxid } = slow.history
+  const { lastZxid } = slow.ledger
   slow.submit('c')
   world.run(20)
-  assert.equal(slow.history.lastZxid, lastZxid)
+  assert.equal(slow.ledger.lastZxid, lastZxid)
   for (const id of [1, 2]) world.server(id).releaseDisk()
   world.runUntil(() => world.leader !== undefined && world.leader.id !== 3, 2_000)
   slow.releaseDisk()
   world.runUntilServing(servers)
-  for (const { history } of servers) assert.equal(history.lastZxid, lastZxid)
+  for (const { ledger } of servers) assert.equal(ledger.lastZxid, lastZxid)
 })
 
 test('when the others do not commit what is in flight, the leader is elected again, with all that it has', () => {
@@ -127,7 +127,7 @@ test('when the others do not commit what is in flight, the leader is elected aga
   world.run(600)
   for (const server of servers) server.releaseDisk()
   world.runUntil(() => servers.every(({ term }) => term !== undefined && term.epoch > before))
-  assert.ok(servers.every(({ history }) => history.applied.length === 2))
+  assert.ok(servers.every(({ ledger }) => ledger.applied.length === 2))
 })
 
 test('a leader that hands over votes for another server, and leads again if no other does for two ticks', () => {

@@ -12,7 +12,7 @@ function proposalsOf(zxids: readonly Zxid[]): readonly Proposal[] {
   return zxids.map((zxid) => ({ zxid, bytes: new Uint8Array(0) }))
 }
 
-/** The window of a server with this history that keeps the last so many. */
+/** The window of a server with this ledger that keeps the last so many. */
 function windowOf(zxids: readonly Zxid[], count = zxids.length): ProposalWindow {
   const window = new ProposalWindow(500)
   window.reset(proposalsOf(zxids.slice(zxids.length - count)), zxids.at(-1) ?? 0)
@@ -126,7 +126,7 @@ describe('the plan of a synchronisation', () => {
   }
 
   test('brings any learner to the leader’s list, without a gap or a repetition', () => {
-    // A history by epochs: how many transactions each has. The learner shares some, and has some of its own in its last epoch.
+    // A ledger by epochs: how many transactions each has. The learner shares some, and has some of its own in its last epoch.
     const arbitrary = fc.record({
       counts: fc.array(fc.nat(5), { minLength: 1, maxLength: 6 }),
       kept: fc.nat(40),
@@ -160,7 +160,7 @@ function ownBehind(
   const last = common.at(-1)
   const next = leader[common.length]
   if (last === undefined || next === last + 1 || count === 0) return []
-  // Of an epoch that nobody led to the end; one in between exists only where the leader's history leaves it out.
+  // Of an epoch that nobody led to the end; one in between exists only where the leader's ledger leaves it out.
   const epoch = Math.floor(last / 2 ** 32)
   const nextEpoch = next === undefined ? epoch + 2 : Math.floor(next / 2 ** 32)
   const start = isInNewEpoch && nextEpoch > epoch + 1 ? makeZxid(epoch + 1, 1) : last + 1

@@ -10,7 +10,7 @@ test('a learner reads no more of a SNAP while megabytes wait for its disk, and t
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, z20)
   leader.send(PacketType.snap, z11)
-  const receiver = fixture.history.receiver!
+  const receiver = fixture.ledger.receiver!
   const stream = snapshotOf([z11])
 
   receiver.queuedBytes = 4 * 1_048_576
@@ -34,7 +34,7 @@ test('a learner reads no more of a SNAP while megabytes wait for its disk, and t
   receiver.queuedBytes = 0
   receiver.onDrained!()
   assert.deepEqual(fixture.completeAll(), ['installs the state at 1:1'])
-  assert.deepEqual(fixture.history.applied, [txnOf(z11)])
+  assert.deepEqual(fixture.ledger.applied, [txnOf(z11)])
 
   leader.send(PacketType.newLeader, z20)
   fixture.completeAll()

@@ -65,10 +65,10 @@ test('a learner asks for early commits only if it is a follower that serves no o
     }
 })
 
-for (const name of ['diff', 'trunc', 'fetchHistory'] as const)
+for (const name of ['diff', 'trunc', 'fetchLedger'] as const)
   test(`a damaged learner has no vote, and refuses ${name} in place of a snapshot`, () => {
     const fixture = new RoleFixture({ disk: inEpoch1 })
-    fixture.history.needsSnapshot = true
+    fixture.ledger.needsSnapshot = true
     const leader = fixture.learn()
     acceptEpoch(fixture, leader, z20)
     assert.equal(leader.packets.at(-1), 'ACKEPOCH epoch -1')
@@ -160,7 +160,7 @@ test('a reconfiguration is activated only if it is enabled, valid and the next c
         if (zxid === z21) leader.send(PacketType.proposal, zxid, bytes)
         leader.send(PacketType.commitAndActivate, zxid, next)
       }
-      assert.equal(fixture.history.lastZxid, isLogged ? zxid : z11)
+      assert.equal(fixture.ledger.lastZxid, isLogged ? zxid : z11)
       assert.deepEqual(fixture.calls, isActive ? ['membershipChanged', 'activated'] : [])
     }
 })
@@ -180,10 +180,10 @@ for (const failure of ['push', 'install', 'abort'] as const)
     const fixture = new RoleFixture({ disk: diskAt11 })
     const leader = fixture.learn()
     acceptEpoch(fixture, leader, z20)
-    fixture.history.append(fixture.window.push(z12, txnOf(z12).bytes, 0, txnOf(z12).bytes.length))
+    fixture.ledger.append(fixture.window.push(z12, txnOf(z12).bytes, 0, txnOf(z12).bytes.length))
     leader.send(PacketType.snap, z13)
     const { mock } = t.mock.method(
-      fixture.history.receiver!,
+      fixture.ledger.receiver!,
       failure,
       (done?: (error: Error) => void) => {
         if (failure === 'push') throw new Error('unreadable')
@@ -199,7 +199,7 @@ for (const failure of ['push', 'install', 'abort'] as const)
 test('a learner that finds grants enforced in its new history leaves a leader that cannot enforce them', () => {
   const fixture: RoleFixture = new RoleFixture({
     disk: diskAt11,
-    enforcesGrants: () => fixture.history.lastZxid > z11,
+    enforcesGrants: () => fixture.ledger.lastZxid > z11,
   })
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, z20)

@@ -34,10 +34,10 @@ test('a learner that catches up takes no more while too much waits for its disk'
   const { fixture, leader } = observer()
   leader.send(PacketType.diff, z11)
   for (let counter = 1; counter <= 30; counter++) inform(fixture, leader, counter)
-  assert.equal(fixture.history.lastZxid, z20 + 9)
+  assert.equal(fixture.ledger.lastZxid, z20 + 9)
   fixture.completeAll()
-  assert.equal(fixture.history.durableZxid, z20 + 30)
-  assert.equal(fixture.history.applied.length, 31)
+  assert.equal(fixture.ledger.durableZxid, z20 + 30)
+  assert.equal(fixture.ledger.applied.length, 31)
 })
 
 test('an observer serves while its disk keeps up, and leaves when too much waits for it', () => {

@@ -312,7 +312,7 @@ test('an observer that its leader needs is not kept for long by a follower that 
     const server = world.add(id, active, { ...options, reconfigEnabled: true })
     // Only server 2 knows what was proposed last.
     const log = id === 2 ? [txnOf(z11), txnOf(z21)] : [txnOf(z11)]
-    server.history.plant({ currentEpoch: 2, acceptedEpoch: 2, log })
+    server.ledger.plant({ currentEpoch: 2, acceptedEpoch: 2, log })
     if (id === 2) server.lastSeen = membershipOf({ voters: [2, 4], version: z21 })
     return server
   })

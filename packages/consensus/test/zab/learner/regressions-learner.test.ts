@@ -37,8 +37,8 @@ test('ZOOKEEPER-335, 1081: an epoch is on disk as accepted before the leader hea
   assert.deepEqual(leader.packets, ['FOLLOWERINFO 1:0 version 0:0'])
   assert.equal(fixture.complete(), 'writes acceptedEpoch 2')
   assert.equal(leader.packets[1], 'ACKEPOCH 1:1 epoch 1')
-  fixture.history.crash()
-  assert.equal(fixture.history.acceptedEpoch, 2)
+  fixture.ledger.crash()
+  assert.equal(fixture.ledger.acceptedEpoch, 2)
 })
 
 test('ZOOKEEPER-335: a leader of an epoch before the accepted one is left', () => {
@@ -58,7 +58,7 @@ test('an observer that has accepted a later epoch observes all the same, and kee
   fixture.endTurn()
   assert.deepEqual(leader.packets, ['OBSERVERINFO 3:0 version 0:0', 'ACKEPOCH 1:1 epoch -1'])
   assert.equal(fixture.end, undefined)
-  assert.equal(fixture.history.acceptedEpoch, 3)
+  assert.equal(fixture.ledger.acceptedEpoch, 3)
 })
 
 test('ZOOKEEPER-2307: an epoch counts in memory when it is on disk, not before', () => {
@@ -66,9 +66,9 @@ test('ZOOKEEPER-2307: an epoch counts in memory when it is on disk, not before',
   const fixture = new RoleFixture({ disk: inEpoch1 })
   const leader = fixture.learn()
   leader.send(PacketType.leaderInfo, z20, Uint8Array.of(0, 1, 0, 0))
-  assert.equal(fixture.history.acceptedEpoch, 1)
+  assert.equal(fixture.ledger.acceptedEpoch, 1)
   fixture.complete()
-  assert.equal(fixture.history.acceptedEpoch, 2)
+  assert.equal(fixture.ledger.acceptedEpoch, 2)
 })
 
 test('ZOOKEEPER-1551: an observer keeps what it receives between its snapshot and UPTODATE', () => {
@@ -84,7 +84,7 @@ test('ZOOKEEPER-1551: an observer keeps what it receives between its snapshot an
   leader.send(PacketType.upToDate, -1)
   fixture.endTurn()
   assert.ok(fixture.isServing)
-  assert.deepEqual(fixture.history.appliedZxids, [z11, z12, z13, z21])
+  assert.deepEqual(fixture.ledger.appliedZxids, [z11, z12, z13, z21])
 })
 
 test('ZOOKEEPER-3104: a learner that got a snapshot has the later transactions on disk before it acknowledges', () => {
@@ -97,21 +97,21 @@ test('ZOOKEEPER-3104: a learner that got a snapshot has the later transactions o
   leader.send(PacketType.newLeader, z20)
   assert.deepEqual(fixture.completeAll(), ['syncs the log to 1:3', 'writes currentEpoch 2'])
   assert.deepEqual(leader.packets, ['ACK 2:0'])
-  fixture.history.crash()
-  assert.equal(fixture.history.lastZxid, z13)
+  fixture.ledger.crash()
+  assert.equal(fixture.ledger.lastZxid, z13)
 })
 
 test('ZOOKEEPER-3023, 3911, 4643, 4646, 4785: history, then currentEpoch, then the ACK of NEWLEADER', () => {
-  // The ACK, or the epoch, came before the history was durable. After a crash of all the leader's committed transactions were lost,
-  // or a server with a late epoch and a short history had them truncated everywhere.
+  // The ACK, or the epoch, came before the ledger was durable. After a crash of all the leader's committed transactions were lost,
+  // or a server with a late epoch and a short ledger had them truncated everywhere.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z13)
   for (const zxid of [z12, z13]) leader.sendCommitted(zxid)
   leader.send(PacketType.newLeader, z20)
   fixture.endTurn()
   assert.equal(fixture.complete(), 'syncs the log to 1:3')
-  assert.equal(fixture.history.durableZxid, z13)
-  assert.equal(fixture.history.currentEpoch, 1)
+  assert.equal(fixture.ledger.durableZxid, z13)
+  assert.equal(fixture.ledger.currentEpoch, 1)
   assert.deepEqual(leader.packets, [])
   assert.equal(fixture.complete(), 'writes currentEpoch 2')
   assert.deepEqual(leader.packets, ['ACK 2:0'])
@@ -123,7 +123,7 @@ test('ZOOKEEPER-4685: no proposal is acknowledged before NEWLEADER is', () => {
   leader.send(PacketType.diff, z11)
   leader.propose(z21)
   fixture.completeAll()
-  assert.equal(fixture.history.durableZxid, z21)
+  assert.equal(fixture.ledger.durableZxid, z21)
   assert.deepEqual(leader.packets, [])
   leader.send(PacketType.newLeader, z20)
   fixture.completeAll()
@@ -143,7 +143,7 @@ test('ZOOKEEPER-4394: a COMMIT between the ACK of NEWLEADER and UPTODATE finds i
   fixture.endTurn()
   assert.equal(fixture.end, undefined)
   assert.ok(fixture.isServing)
-  assert.equal(fixture.history.applied.at(-1)?.zxid, z22)
+  assert.equal(fixture.ledger.applied.at(-1)?.zxid, z22)
 })
 
 test('ZOOKEEPER-4925: a proposal that leaves out another ends the connection, and the next time the role', () => {
@@ -158,14 +158,14 @@ test('ZOOKEEPER-4925: a proposal that leaves out another ends the connection, an
     leader.send(PacketType.diff, last)
     leader.propose(zxid)
     assert.ok(leader.isClosed)
-    assert.equal(fixture.history.lastZxid, last)
+    assert.equal(fixture.ledger.lastZxid, last)
     const again = fixture.peers.at(-1)!
     acceptEpoch(fixture, again, z20)
     assert.equal(again.packets.at(-1), 'ACKEPOCH epoch -1')
     again.send(PacketType.diff, last)
     again.propose(zxid)
     assert.equal(fixture.end?.code, 'PROPOSAL_GAP')
-    assert.equal(fixture.history.lastZxid, last)
+    assert.equal(fixture.ledger.lastZxid, last)
   }
 })
 
@@ -186,7 +186,7 @@ test('a COMMIT of what was not proposed next ends the connection', () => {
     leader.propose(z12)
     leader.send(PacketType.commit, zxid)
     assert.equal(fixture.end?.code, 'COMMIT_OUT_OF_ORDER')
-    assert.deepEqual(fixture.history.appliedZxids, [z11])
+    assert.deepEqual(fixture.ledger.appliedZxids, [z11])
   }
 })
 
@@ -210,7 +210,7 @@ test('ZOOKEEPER-1549: a learner that cannot truncate asks for a snapshot', () =>
   second.send(PacketType.newLeader, z20)
   fixture.completeAll()
   assert.equal(second.packets.at(-1), 'ACK 2:0')
-  assert.deepEqual(fixture.history.appliedZxids, [z11, z12])
+  assert.deepEqual(fixture.ledger.appliedZxids, [z11, z12])
 })
 
 test('ZOOKEEPER-3642: a snapshot that breaks off changes nothing', () => {
@@ -222,9 +222,9 @@ test('ZOOKEEPER-3642: a snapshot that breaks off changes nothing', () => {
   leader.hangUp()
   assert.equal(fixture.end?.code, 'LEADER_LOST')
   assert.deepEqual(fixture.operations, [])
-  assert.equal(fixture.history.lastZxid, z12)
+  assert.equal(fixture.ledger.lastZxid, z12)
   assert.equal(fixture.window.lastZxid, z12)
-  assert.deepEqual(fixture.history.appliedZxids, [z11, z12])
+  assert.deepEqual(fixture.ledger.appliedZxids, [z11, z12])
 })
 
 test('ZOOKEEPER-5094: after an interrupted truncation, memory and log hold the same transactions', () => {
@@ -233,13 +233,13 @@ test('ZOOKEEPER-5094: after an interrupted truncation, memory and log hold the s
   leader.send(PacketType.trunc, z11)
   leader.sendCommitted(z21)
   fixture.endTurn()
-  assert.equal(fixture.history.lastZxid, z13)
+  assert.equal(fixture.ledger.lastZxid, z13)
   assert.equal(fixture.complete(), 'cuts the log behind 1:1')
   leader.hangUp()
-  assert.equal(fixture.window.lastZxid, fixture.history.lastZxid)
-  assert.equal(fixture.history.applied.at(-1)?.zxid, fixture.window.lastDelivered)
-  fixture.history.crash()
-  assert.equal(fixture.history.lastZxid, z11)
+  assert.equal(fixture.window.lastZxid, fixture.ledger.lastZxid)
+  assert.equal(fixture.ledger.applied.at(-1)?.zxid, fixture.window.lastDelivered)
+  fixture.ledger.crash()
+  assert.equal(fixture.ledger.lastZxid, z11)
 })
 
 test('ZOOKEEPER-5094: a truncation that completes after the connection was lost is applied to memory too', () => {
@@ -247,7 +247,7 @@ test('ZOOKEEPER-5094: a truncation that completes after the connection was lost 
   leader.send(PacketType.trunc, z11)
   leader.hangUp()
   fixture.completeAll()
-  assert.equal(fixture.history.lastZxid, z11)
+  assert.equal(fixture.ledger.lastZxid, z11)
   assert.equal(fixture.window.lastZxid, z11)
   assert.equal(fixture.logSync.durable, z11)
 })
@@ -268,7 +268,7 @@ test('ZOOKEEPER-2355: a leader that breaks off amid a proposal leaves nothing of
   leader.sendRaw(new Uint8Array([0, 0, 0, 2, 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 9, 1, 2, 3]))
   leader.hangUp()
   assert.equal(fixture.end?.code, 'LEADER_LOST')
-  assert.equal(fixture.history.lastZxid, z11)
+  assert.equal(fixture.ledger.lastZxid, z11)
   assert.equal(fixture.window.outstandingCount, 0)
 })
 
@@ -301,7 +301,7 @@ test('a committed transaction that can’t be applied ends the server, and is no
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z11)
   leader.propose(z12)
-  fixture.history.apply = () => {
+  fixture.ledger.apply = () => {
     throw new JuteError('JUTE_UNKNOWN_TYPE', 'a transaction of a later version')
   }
   assert.throws(
@@ -311,14 +311,14 @@ test('a committed transaction that can’t be applied ends the server, and is no
 })
 
 test('a proposal whose transaction has another zxid than its packet, or is none, is not logged', () => {
-  // It would be replayed under the zxid of its header, into another history than the leader's.
+  // It would be replayed under the zxid of its header, into another ledger than the leader's.
   for (const bytes of [txnOf(z14).bytes, txnOf(z13).bytes.subarray(0, 20), new Uint8Array(0)]) {
     for (const type of [PacketType.proposal, PacketType.inform]) {
       const { fixture, leader } = learnerOf([z11, z12], type === PacketType.inform)
       leader.send(PacketType.diff, z12)
       leader.send(type, z13, bytes)
       assert.equal(fixture.end?.code, 'PROPOSAL_MISLABELLED')
-      assert.equal(fixture.history.lastZxid, z12)
+      assert.equal(fixture.ledger.lastZxid, z12)
     }
   }
 })
@@ -331,7 +331,7 @@ for (const name of ['proposal', 'inform', 'informAndActivate'] as const) {
     const { fixture, leader } = servingLearner(undefined, {}, name !== 'proposal')
     leader.send(PacketType[name], z21, truncated)
     assert.equal(fixture.end?.code, 'LEADER_BROKEN')
-    assert.deepEqual([fixture.history.lastZxid, fixture.delivered], [z11, []])
+    assert.deepEqual([fixture.ledger.lastZxid, fixture.delivered], [z11, []])
   })
 
   test(`a malformed ${name} in a DIFF is not logged, and the learner asks for a snapshot`, () => {
@@ -341,7 +341,7 @@ for (const name of ['proposal', 'inform', 'informAndActivate'] as const) {
     acceptEpoch(fixture, fixture.peers[1], z20)
     assert.equal(fixture.peers[1].packets.at(-1), 'ACKEPOCH epoch -1')
     assert.ok(leader.isClosed && fixture.reports.includes('LEADER_BROKEN'))
-    assert.equal(fixture.history.lastZxid, z11)
+    assert.equal(fixture.ledger.lastZxid, z11)
   })
 }
 

@@ -14,7 +14,7 @@ import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import { membershipFileName } from '@quorate/config/membership/membership-files'
 import { GroupDirectories } from '@quorate/server/storage/group-directories'
 import { toolDisk } from '../../files/tool-disk.ts'
-import { surveyTransactions } from '../../history/history-survey.ts'
+import { surveyTransactions } from '../../history/ledger-survey.ts'
 import { readMembership } from '../../servers/stored-config.ts'
 import { RecoverError } from '../recover-error.ts'
 import { damaged } from '../recovery-plan.ts'
@@ -29,7 +29,7 @@ export function patternsOf(servers: readonly Survivor[]): UnitPatterns {
   const markers = servers.map(({ name, dataDir }) =>
     translating(name, () => readPartitionMarker(toolDisk, dataDir)),
   )
-  const other = servers.find(({ history }, i) => markers[i] === undefined && history.lastZxid > 0)
+  const other = servers.find(({ ledger }, i) => markers[i] === undefined && ledger.lastZxid > 0)
   if (other === undefined) return new UnitPatterns(markers.find(Boolean)!.patterns)
   throw new RecoverError(
     'RECOVER_PARTITIONED',
@@ -37,17 +37,17 @@ export function patternsOf(servers: readonly Survivor[]): UnitPatterns {
   )
 }
 
-/** The state of a replica's history. It reads the whole history again. */
+/** The state of a replica's ledger. It reads the whole ledger again. */
 export function outlineOf(replica: Survivor, patterns: UnitPatterns): GroupOutline {
   const outline = new GroupOutline(patterns)
   const { problem } = surveyTransactions(toolDisk, replica, outline)
   if (problem === undefined) return outline
-  throw damaged({ ...replica, history: { ...replica.history, problem } })
+  throw damaged({ ...replica, ledger: { ...replica.ledger, problem } })
 }
 
 /**
  * The server's replicas of the data groups for which `isWanted` holds.
- * @param layoutId that of the root group's best history
+ * @param layoutId that of the root group's best ledger
  * @throws RecoverError
  */
 export function replicasOf(
@@ -89,9 +89,9 @@ function surveyReplica(located: Survivor): Survivor {
   }
   const replica = surveySurvivor({ ...located, configuration: { path, ...readMembership(files) } })
   const log = versionDirectory(dataLogDir)
-  if (replica.history.snapshotZxid === undefined || existsSync(log)) return replica
+  if (replica.ledger.snapshotZxid === undefined || existsSync(log)) return replica
   // It would count towards a quorum without the writes that it has acknowledged.
-  return { ...replica, history: { ...replica.history, problem: `${log} does not exist` } }
+  return { ...replica, ledger: { ...replica.ledger, problem: `${log} does not exist` } }
 }
 
 function soleVoter(serverId: number): Membership {

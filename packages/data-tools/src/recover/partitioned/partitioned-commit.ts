@@ -58,7 +58,7 @@ function numbered({ epoch }: GroupPlan, bodies: readonly TxnBody[]): readonly Lo
 /** Leaves the recipients as a leader of that epoch would have. The group keeps its membership and its consensus ID. */
 function enterEpoch({ recipients, epoch }: GroupPlan): void {
   for (const replica of recipients) {
-    const { hardState } = replica.history
+    const { hardState } = replica.ledger
     const files = new ReplicaFiles(toolDisk, replica)
     if (hardState !== undefined) files.writeHardState(memberHardState({ ...hardState, epoch }))
     else for (const name of ['acceptedEpoch', 'currentEpoch']) files.write(name, String(epoch))

@@ -2,9 +2,9 @@
  * Plans the recovery of a partitioned ensemble: a recovery of each group that has lost its majority, and the repairs that make all groups
  * agree again. Nothing is written.
  *
- * The repairs assume that each group continues with its best history. That is not certain for a group that still has a quorum, because
- * an election may drop or revive transactions at the end of a log. So a quorum of such a group gets the best history and the repairs in a
- * new epoch, unless the group needs no repair and all its members have the same history.
+ * The repairs assume that each group continues with its best ledger. That is not certain for a group that still has a quorum, because
+ * an election may drop or revive transactions at the end of a log. So a quorum of such a group gets the best ledger and the repairs in a
+ * new epoch, unless the group needs no repair and all its members have the same ledger.
  */
 import { versionDirectory } from '@quorate/log/disk/data-directories'
 import { pendingReceivedState } from '@quorate/log/transfer/received-state'
@@ -19,7 +19,7 @@ import {
 } from '@quorate/partition/recovery/repair-plan'
 import { epochOf, makeZxid } from '@quorate/protocol/txn/zxid'
 import { toolDisk } from '../../files/tool-disk.ts'
-import { hasSameHistory } from '../new-membership.ts'
+import { hasSameLedger } from '../new-membership.ts'
 import { RecoverError } from '../recover-error.ts'
 import {
   checkEpoch,
@@ -36,7 +36,7 @@ import { isInterrupted } from './start-guard.ts'
 
 export interface GroupPlan extends RecoveryPlan {
   readonly group: GroupId
-  /** The replicas whose logs get the repairs, best history first. Empty if the group's files stay as they are. */
+  /** The replicas whose logs get the repairs, best ledger first. Empty if the group's files stay as they are. */
   readonly recipients: readonly Survivor[]
 }
 
@@ -44,7 +44,7 @@ export interface PartitionedPlan {
   readonly isNeeded: boolean
   readonly patterns: readonly string[]
   readonly root: GroupPlan
-  /** The groups that have a history on a survivor, the root group first. */
+  /** The groups that have a ledger on a survivor, the root group first. */
   readonly groups: readonly GroupPlan[]
   /** The recorded groups that have none. */
   readonly removedGroups: readonly GroupRecord[]
@@ -115,12 +115,12 @@ function dataReplicas(
     group >= (layout?.nextGroupId ?? 0) || groups.some(({ id }) => id === group)
   const replicas = servers
     .flatMap((server) => replicasOf(server, layout && (layout.id ?? 0), isWanted))
-    .toSorted((a, b) => a.group! - b.group! || b.history.lastZxid - a.history.lastZxid)
+    .toSorted((a, b) => a.group! - b.group! || b.ledger.lastZxid - a.ledger.lastZxid)
   return Map.groupBy(replicas, ({ group }) => group!)
 }
 
-function isEmpty({ history }: Survivor): boolean {
-  return history.lastZxid === 0 && history.problem === undefined
+function isEmpty({ ledger }: Survivor): boolean {
+  return ledger.lastZxid === 0 && ledger.problem === undefined
 }
 
 /** Whether a group without transactions can elect a leader. A replica that replaces a lost one starts as an observer. */
@@ -135,7 +135,7 @@ function survivingGroup(plan: RecoveryPlan, outline: GroupOutline): SurvivingGro
   const memberships = plan.hasQuorum ? [plan.membership, plan.proposed] : [plan.newMembership]
   return {
     outline,
-    lastZxid: plan.start.history.lastZxid,
+    lastZxid: plan.start.ledger.lastZxid,
     nextZxid: makeZxid(plan.epoch, 1),
     hasLostMajority: !plan.hasQuorum,
     members: [...new Set(memberships.flatMap((each) => [...(each?.memberById.keys() ?? [])]))],
@@ -143,7 +143,7 @@ function survivingGroup(plan: RecoveryPlan, outline: GroupOutline): SurvivingGro
 }
 
 function isUnanimous({ hasQuorum, lost, survivors, start }: RecoveryPlan): boolean {
-  const isLevel = ({ history }: Survivor): boolean => history.lastZxid === start.history.lastZxid
+  const isLevel = ({ ledger }: Survivor): boolean => ledger.lastZxid === start.ledger.lastZxid
   return hasQuorum && lost.length === 0 && survivors.every(isLevel)
 }
 
@@ -159,9 +159,9 @@ function checkInstalled({ name, dataDir, serverId }: Survivor): void {
 /** @throws RecoverError RECOVER_GROUP_NOT_IN_SYNC */
 function recipientsOf(group: GroupId, plan: RecoveryPlan): readonly Survivor[] {
   const { consensus, start } = plan
-  const usable = plan.survivors.filter(({ history }) => history.problem === undefined)
+  const usable = plan.survivors.filter(({ ledger }) => ledger.problem === undefined)
   // Every quorum of the new membership has one of these.
-  if (!plan.hasQuorum) return usable.filter((replica) => hasSameHistory(replica, start))
+  if (!plan.hasQuorum) return usable.filter((replica) => hasSameLedger(replica, start))
   const recipients = usable.filter((one) => mayVote(consensus, one) && canCatchUp(one, start))
   if (isQuorum(plan, recipients)) return recipients
   const behind = usable.filter((one) => !recipients.includes(one)).map(({ serverId }) => serverId)

@@ -1,8 +1,8 @@
 /**
- * Replaces this server's history with a store whose files came from another server. The steps are those of a received snapshot
+ * Replaces this server's ledger with a store whose files came from another server. The steps are those of a received snapshot
  * (received-state.ts), except that `received.<zxid>` is only a checkpoint marker:
  *
- * 1. The new store gets a checkpoint, and then the marker is made durable. The old history is still complete.
+ * 1. The new store gets a checkpoint, and then the marker is made durable. The old ledger is still complete.
  * 2. The new store becomes the current one. This is the point of no return.
  * 3. The old log and markers are removed.
  *
@@ -28,7 +28,7 @@ export function adoptReceivedStore(location: StoreLocation, received: OpenStore,
       (next) => received.store.checkpoint(zxid, next),
       (next) => writeMarker(disk, data, zxid, next, `received.${formatZxid(zxid)}`),
       (next) => store.directory.replace(received.store, next),
-      (next) => removeOldHistory(location, next),
+      (next) => removeOldLedger(location, next),
     ],
     (error) => done(error && storeFailed('install', error)),
   )
@@ -51,13 +51,13 @@ export function finishReceivedStore(location: StoreLocation, done: Done): void {
       (next) => disk.syncNames(data, next),
       // The old store may have a checkpoint at the same zxid. It holds the same tree, but that store may have moved on.
       (next) => restoreCheckpoint(location, marker.zxid, next),
-      (next) => removeOldHistory(location, next),
+      (next) => removeOldLedger(location, next),
     ],
     done,
   )
 }
 
-function removeOldHistory(location: StoreLocation, done: Done): void {
+function removeOldLedger(location: StoreLocation, done: Done): void {
   const dataDirectory = versionDirectory(location.dataDirectory)
   const logDirectory = versionDirectory(location.logDirectory)
   clearStoreCheck(location)

@@ -1,5 +1,5 @@
 /**
- * What the background check and the directory's manager need of a running history: what its files must contain, and safe ways to replace them.
+ * What the background check and the directory's manager need of a running ledger: what its files must contain, and safe ways to replace them.
  *
  * 1. While the revision stays the same, the log only grows or is purged, and the engine's files do not change.
  * 2. A change is refused unless the revision is still the one at which the damage was found.
@@ -15,17 +15,17 @@ import { requestStoreCheck } from '@quorate/log/recovery/stored/store-check'
 import { setAside } from '@quorate/log/damage/set-aside'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { DiskHistoryOptions } from '../disk-history-options.ts'
-import type { HistoryLogOptions } from '../history-log-reader.ts'
+import type { DiskLedgerOptions } from '../disk-ledger-options.ts'
+import type { LedgerLogOptions } from '../ledger-log-reader.ts'
 import { UnloadableSnapshots } from './unloadable-snapshots.ts'
 
-export interface KeptHistory {
+export interface KeptLedger {
   readonly lastZxid: Zxid
   readonly durableZxid: Zxid
   readonly currentEpoch: number
   readonly acceptedEpoch: number
   readonly hardState: HardState | undefined
-  readonly backgroundFiles: HistoryLogOptions
+  readonly backgroundFiles: LedgerLogOptions
   readonly repair: { count: number; readonly damage: object | undefined }
   roll(): void
   requestCheckpoint(): boolean
@@ -35,11 +35,11 @@ export interface KeptHistory {
 const reportIntervalMs = 60_000
 
 export class FileUpkeep {
-  readonly history: KeptHistory
+  readonly ledger: KeptLedger
   readonly unloadable: UnloadableSnapshots = new UnloadableSnapshots()
-  /** The history sets it once it has created its log. See `TxnLog.openPath`. */
+  /** The ledger sets it once it has created its log. See `TxnLog.openPath`. */
   log!: { readonly openPath: string | undefined }
-  /** Why the history has failed, if it was taking a leader's data then. */
+  /** Why the ledger has failed, if it was taking a leader's data then. */
   copyFailure: Error | undefined
   /** The last error that has put off a new log file, or a flush or checkpoint of the store. The background check clears it. */
   creationFailure: Error | undefined
@@ -47,19 +47,19 @@ export class FileUpkeep {
   isUnsaved = false
   /** The same of this server's root group, without which a restart cannot use the files of a data group. */
   isRootUnsaved = false
-  readonly #options: DiskHistoryOptions
+  readonly #options: DiskLedgerOptions
   readonly #fail: (error: Error) => void
   #startedCount = 0
   #endedCount = 0
   #hasReported = false
 
-  constructor(options: DiskHistoryOptions, history: KeptHistory, fail: (error: Error) => void) {
+  constructor(options: DiskLedgerOptions, ledger: KeptLedger, fail: (error: Error) => void) {
     this.#fail = fail
     this.#options = options
-    this.history = history
+    this.ledger = ledger
   }
 
-  /** Undefined while the history is changing its files. */
+  /** Undefined while the ledger is changing its files. */
   get revision(): number | undefined {
     return this.#startedCount === this.#endedCount ? this.#endedCount : undefined
   }
@@ -85,7 +85,7 @@ export class FileUpkeep {
     this.#endedCount++
   }
 
-  /** A directory takes no new file, and the history continues without it. */
+  /** A directory takes no new file, and the ledger continues without it. */
   creationFailed(error: Error): void {
     this.creationFailure = error
     if (this.#hasReported) return
@@ -102,11 +102,11 @@ export class FileUpkeep {
   rewrite(revision: number, path: string, bytes: Uint8Array, done: Done): void {
     this.#options.membershipWrites.add((next) => {
       if (revision !== this.revision) return next(outdated())
-      writeFileAtomically(this.history.backgroundFiles.disk, path, bytes, next)
+      writeFileAtomically(this.ledger.backgroundFiles.disk, path, bytes, next)
     }, done)
   }
 
-  /** Fails the history as a failed read of the store does, so that the next start restores a checkpoint. */
+  /** Fails the ledger as a failed read of the store does, so that the next start restores a checkpoint. */
   failStore(reason: string): void {
     requestStoreCheck({ ...this.#options, store: this.#options.store! })
     this.#fail(new LogError('STORE_FAILED', reason))
@@ -115,7 +115,7 @@ export class FileUpkeep {
   /** Counts one repair, and sets these files aside in the given order. */
   setAside(revision: number, names: readonly string[], done: Done): void {
     if (revision !== this.revision) return done(outdated())
-    const { backgroundFiles: files, repair } = this.history
+    const { backgroundFiles: files, repair } = this.ledger
     const number = ++repair.count
     const stepFor =
       (chosen?: string): Step =>

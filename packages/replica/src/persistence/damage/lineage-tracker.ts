@@ -1,8 +1,8 @@
 /**
- * Collects what a server knows about the origin of its history: from the transactions that it logs, from its files, and from its leaders
+ * Collects what a server knows about the origin of its ledger: from the transactions that it logs, from its files, and from its leaders
  * (ADR 95).
  *
- * 1. Every run belongs to the history that the server has now. One that is unknown is only less evidence.
+ * 1. Every run belongs to the ledger that the server has now. One that is unknown is only less evidence.
  * 2. Only committed runs are stored, because Apache ZooKeeper may truncate the others and leave the mark unchanged.
  */
 import type { Proposal } from '@quorate/consensus/engine/terms'
@@ -12,7 +12,7 @@ import { loggedRuns } from '@quorate/log/txn-log/logged-runs'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import {
-  type HistoryRun,
+  type LedgerRun,
   type Lineage,
   oldestRunCount,
   runCountMax,
@@ -20,12 +20,12 @@ import {
 import { txnTimeMs } from '@quorate/protocol/txn/txn-records'
 import { rootNode } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
-import type { DiskHistoryOptions } from '../disk-history-options.ts'
+import type { DiskLedgerOptions } from '../disk-ledger-options.ts'
 
 /** The root, `/zookeeper`, and its children `quota` and `config`. */
 const systemNodeCount = 4
 
-export interface LoadedHistory {
+export interface LoadedLedger {
   readonly tree: Tree
   /** The end of the log. */
   readonly recent: readonly Proposal[]
@@ -34,10 +34,10 @@ export interface LoadedHistory {
 }
 
 export class LineageTracker {
-  /** Whether a Zab member has loaded the history of a standalone server in which clients have only opened and closed sessions. */
+  /** Whether a Zab member has loaded the ledger of a standalone server in which clients have only opened and closed sessions. */
   isUnused = false
-  readonly #options: DiskHistoryOptions
-  #runs: readonly HistoryRun[] = []
+  readonly #options: DiskLedgerOptions
+  #runs: readonly LedgerRun[] = []
   #chosenEpoch = 0
   /** What the loaded files show to be committed, if the mark does not. */
   #inferred = { zxid: 0, hasCommits: false }
@@ -46,7 +46,7 @@ export class LineageTracker {
   /** This transaction gives the last run its time, because the run's first has none. */
   #timedZxid: Zxid = -1
 
-  constructor(options: DiskHistoryOptions) {
+  constructor(options: DiskLedgerOptions) {
     this.#options = options
   }
 
@@ -54,7 +54,7 @@ export class LineageTracker {
   lineage(lastZxid: Zxid, committedZxid: Zxid): Lineage {
     const committed = Math.max(committedZxid, this.#inferred.zxid)
     return {
-      // A damaged history has no log, but its mark still knows what it had.
+      // A damaged ledger has no log, but its mark still knows what it had.
       lastZxid: Math.max(lastZxid, committed),
       committedZxid: committed,
       hasCommits: committed > 0 || this.#inferred.hasCommits,
@@ -84,8 +84,8 @@ export class LineageTracker {
     }))
   }
 
-  /** The history has been loaded at startup. */
-  recovered({ tree, recent, isFromStandalone }: LoadedHistory): void {
+  /** The ledger has been loaded at startup. */
+  recovered({ tree, recent, isFromStandalone }: LoadedLedger): void {
     const { disk, logDirectory, consensus, commitsSessions } = this.#options
     const { lastZxid } = tree
     if (this.#runs.length === 0)
@@ -111,7 +111,7 @@ export class LineageTracker {
     this.#add([{ firstZxid: zxid, previousZxid, timeMs }], zxid)
   }
 
-  /** The log, which ends at `lastZxid`, is a prefix of the history that this lineage describes. */
+  /** The log, which ends at `lastZxid`, is a prefix of the ledger that this lineage describes. */
   learn({ runs, chosenEpoch }: Lineage, lastZxid: Zxid): void {
     this.#chosenEpoch = Math.max(this.#chosenEpoch, chosenEpoch)
     this.#add(runs, lastZxid)
@@ -123,12 +123,12 @@ export class LineageTracker {
     if (zxid < this.#inferred.zxid || zxid === 0) this.#inferred = { zxid: 0, hasCommits: false }
   }
 
-  /** A snapshot has replaced the history. */
+  /** A snapshot has replaced the ledger. */
   replaced(): void {
     this.truncated(0)
   }
 
-  #add(added: readonly HistoryRun[], lastZxid: Zxid): void {
+  #add(added: readonly LedgerRun[], lastZxid: Zxid): void {
     const runByZxid = new Map(this.#runs.map((run) => [run.firstZxid, run]))
     for (const { firstZxid, previousZxid, timeMs } of added) {
       if (firstZxid > lastZxid) continue

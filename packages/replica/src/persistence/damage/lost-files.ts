@@ -1,5 +1,5 @@
 /**
- * Decides whether files are missing from a history that no durable mark describes, such as that of Apache ZooKeeper (ADR 96).
+ * Decides whether files are missing from a ledger that no durable mark describes, such as that of Apache ZooKeeper (ADR 96).
  *
  * ZooKeeper writes its snapshots from its log, so a snapshot without any log is either incomplete, copied by hand, or fresh from a leader.
  * The files cannot show which. A member can settle that by a repair, and an operator with `quorate accept-loss`.
@@ -21,14 +21,14 @@ export interface FoundFiles {
    * directory in which it was written, but not in dataLogDir.
    */
   readonly recordedLog: 'unknown' | 'none' | 'some' | 'moved'
-  /** Whether a directory next to dataDir has the first log of a history, and no snapshot. */
+  /** Whether a directory next to dataDir has the first log of a ledger, and no snapshot. */
   readonly hasStrayLog: boolean
 }
 
 /** What is missing, if anything: the `log` after the snapshot, or all `data`. */
 export function lostFilesOf(found: FoundFiles): 'log' | 'data' | undefined {
   const { mark, snapshot, logs, recordedLog } = found
-  // ZooKeeper may have continued the history since the mark was written.
+  // ZooKeeper may have continued the ledger since the mark was written.
   const isOutdated = mark === undefined || mark.durable < (snapshot?.zxid ?? 0)
   if (recordedLog === 'moved' && isOutdated) return 'log'
   // Recovery compares the files with a mark, and refuses logs without a snapshot.

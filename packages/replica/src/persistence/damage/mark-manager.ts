@@ -19,7 +19,7 @@ import { inBackground } from '@quorate/log/disk/background'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
-import type { DiskHistoryOptions } from '../disk-history-options.ts'
+import type { DiskLedgerOptions } from '../disk-ledger-options.ts'
 import type { LineageTracker } from './lineage-tracker.ts'
 
 /** How far the mark may be behind after the end of the process, and after a power failure. */
@@ -31,7 +31,7 @@ const epochEndCountMax = 16
 export class MarkManager {
   /** In ascending order. Readers of the log share the array. */
   readonly epochEnds: Zxid[] = []
-  readonly #options: DiskHistoryOptions
+  readonly #options: DiskLedgerOptions
   readonly #lineage: LineageTracker
   readonly #writes = new StepQueue()
   #epochs: MarkedEpochs = { engine: 'none', epoch: 0, currentEpoch: 0 }
@@ -46,7 +46,7 @@ export class MarkManager {
   #isNameDurable = false
   #isFailing = false
 
-  constructor(options: DiskHistoryOptions, lineage: LineageTracker) {
+  constructor(options: DiskLedgerOptions, lineage: LineageTracker) {
     this.#options = options
     this.#lineage = lineage
   }
@@ -68,7 +68,7 @@ export class MarkManager {
     this.epochEnds.push(...mark.epochEnds.filter((zxid) => zxid <= mark.committed))
   }
 
-  /** The history has been loaded or installed, and is durable. */
+  /** The ledger has been loaded or installed, and is durable. */
   loaded(lastZxid: Zxid): void {
     this.#isActive = true
     this.synced(lastZxid)
@@ -105,7 +105,7 @@ export class MarkManager {
   /** Call this before the transactions after `zxid` are removed. */
   lowerZxid(zxid: Zxid, done: Done): void {
     this.#committed = this.committed > zxid ? 0 : this.committed
-    // This history may not contain `zxid` itself.
+    // This ledger may not contain `zxid` itself.
     if (this.#durable > zxid) this.#durable = this.#committed
     while ((this.epochEnds.at(-1) ?? 0) > zxid) this.epochEnds.pop()
     if (isSimulated())

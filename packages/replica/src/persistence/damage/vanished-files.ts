@@ -3,11 +3,11 @@ import type { DataFile } from '@quorate/log/disk/data-directories'
 import { indexAt } from '@quorate/log/directory/inventory'
 import { counterOf, type Zxid } from '@quorate/protocol/txn/zxid'
 
-export interface ListedHistory {
+export interface ListedLedger {
   /** That of the newest snapshot or checkpoint marker, which must have been listed after the logs. */
   readonly snapshotZxid: Zxid | undefined
   readonly logs: readonly DataFile[]
-  /** The logs of an earlier listing of the same history. */
+  /** The logs of an earlier listing of the same ledger. */
   readonly earlierLogs: readonly DataFile[]
   /** The path of the log that takes the next record, if it exists already. */
   readonly openLog: string | undefined
@@ -16,7 +16,7 @@ export interface ListedHistory {
 }
 
 /** Whether a restart would lack a file. Old files may be removed by a purge or by the operator. */
-export function hasVanishedFile(listed: ListedHistory): boolean {
+export function hasVanishedFile(listed: ListedLedger): boolean {
   const { snapshotZxid, logs, openLog, durableZxid } = listed
   const paths = new Set(logs.map(({ path }) => path))
   if (snapshotZxid === undefined || (openLog !== undefined && !paths.has(openLog))) return true

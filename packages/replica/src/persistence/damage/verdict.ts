@@ -2,7 +2,7 @@
  * Decides at startup whether a server may have lost something that it acknowledged (ADR 64). Nothing that a crash can leave behind is
  * evidence of that, because a power failure hits all servers at once.
  *
- * Compatibility: Quorate does not serve or vote with a history that is shorter than the one it had stored. Apache ZooKeeper does.
+ * Compatibility: Quorate does not serve or vote with a ledger that is shorter than the one it had stored. Apache ZooKeeper does.
  */
 import { versionDirectory } from '@quorate/log/disk/data-directories'
 import { LogError } from '@quorate/log/log-error'
@@ -11,7 +11,7 @@ import { type DurableMark, expectedZxidsOf } from '@quorate/log/damage/durable-m
 import { readRepairNote } from '@quorate/log/damage/repair-note'
 import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
-import type { DiskHistoryOptions } from '../disk-history-options.ts'
+import type { DiskLedgerOptions } from '../disk-ledger-options.ts'
 import type { EngineFiles } from '../engine-files.ts'
 
 const damageCodes: ReadonlySet<unknown> = new Set([
@@ -41,12 +41,12 @@ export function isDamage(error: Error, hasMark: boolean): boolean {
 }
 
 /**
- * Reads the engine's files, and checks what can be checked without loading the history.
+ * Reads the engine's files, and checks what can be checked without loading the ledger.
  * @returns the transactions that the load must find
  * @throws an error that {@link isDamage} may accept
  */
 export function examine(
-  options: Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'logDirectory' | 'findLostFiles'>,
+  options: Pick<DiskLedgerOptions, 'disk' | 'dataDirectory' | 'logDirectory' | 'findLostFiles'>,
   mark: DurableMark | undefined,
   files: EngineFiles,
 ): Zxid[] {

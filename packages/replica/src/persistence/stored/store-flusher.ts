@@ -5,7 +5,7 @@
  * 2. A checkpoint holds only committed transactions. So does the store, unless the changes outgrow the cache while the server has no
  *    leader. A truncation then restores a checkpoint.
  * 3. One flush, checkpoint or export of the store's files is in flight at a time.
- * 4. A deleted directory fails the history only when the unwritten changes have filled the cache. Until then the server
+ * 4. A deleted directory fails the ledger only when the unwritten changes have filled the cache. Until then the server
  *    keeps running, because its memory and its open files may be the only copy of its data.
  */
 import type { Done } from '@quorate/log/disk/disk'
@@ -23,7 +23,7 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { FrozenChanges, TreeStorage } from '@quorate/tree/stored/cache/tree-storage'
 import type { SaveState } from '../periodic-snapshots.ts'
 
-/** What the flusher needs of its history. */
+/** What the flusher needs of its ledger. */
 export interface FlusherHost {
   durableZxid(): Zxid
   /** Starts an fsync of the log. {@link StoreFlusher.logSynced} follows. */

@@ -24,9 +24,9 @@ import { adoptReceivedStore } from '@quorate/log/recovery/stored/received-store'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Tree } from '@quorate/tree/tree'
-import type { DiskHistoryOptions } from '../disk-history-options.ts'
-import { HistoryLoadPacer, type ReceivedSnapshot } from '../history-load-pacer.ts'
-import type { HistoryLogOptions } from '../history-log-reader.ts'
+import type { DiskLedgerOptions } from '../disk-ledger-options.ts'
+import { LedgerLoadPacer, type ReceivedSnapshot } from '../ledger-load-pacer.ts'
+import type { LedgerLogOptions } from '../ledger-log-reader.ts'
 import { ObservedReplay } from '../observed-replay.ts'
 import { RecentProposals } from '../recent-proposals.ts'
 import type { LoadedTree, LoadRequest, TreeManager } from '../tree-manager.ts'
@@ -37,16 +37,16 @@ import type { StoreOptions, StoreStatus } from './store-options.ts'
 
 const flushTxnCountDefault = 20_000
 
-type StoredOptions = DiskHistoryOptions & StoreLocation & { readonly store: StoreOptions }
+type StoredOptions = DiskLedgerOptions & StoreLocation & { readonly store: StoreOptions }
 
 export class StoredTreeManager implements TreeManager {
   readonly isTreeKept = false
   flusher: StoreFlusher | undefined
   readonly files: FileTransfers
   readonly #options: StoredOptions
-  readonly #directories: HistoryLogOptions
+  readonly #directories: LedgerLogOptions
   readonly #host: FlusherHost
-  readonly #loads: HistoryLoadPacer
+  readonly #loads: LedgerLoadPacer
   readonly #counters: FlushCounters = {
     flushCount: 0,
     flushedBytes: 0,
@@ -61,10 +61,10 @@ export class StoredTreeManager implements TreeManager {
   #releasedZxid: Zxid = 0
   #isAbandoned = false
 
-  constructor(options: StoredOptions, directories: HistoryLogOptions, host: FlusherHost) {
+  constructor(options: StoredOptions, directories: LedgerLogOptions, host: FlusherHost) {
     this.#options = options
     this.#directories = directories
-    this.#loads = new HistoryLoadPacer(options)
+    this.#loads = new LedgerLoadPacer(options)
     this.#host = {
       ...host,
       isTransferring: () => host.isTransferring() || this.files.isSending,
@@ -172,7 +172,7 @@ export class StoredTreeManager implements TreeManager {
     })
   }
 
-  /** Replaces the history with the store from {@link loadFiles}. The previous tree has been released. */
+  /** Replaces the ledger with the store from {@link loadFiles}. The previous tree has been released. */
   adoptFiles(open: OpenStore, done: Done): void {
     this.#assertClosed()
     this.#spool = undefined
@@ -190,7 +190,7 @@ export class StoredTreeManager implements TreeManager {
   release(done: () => void): void {
     if (this.flusher === undefined) return done()
     this.flusher.stop(() => {
-      // A delayed acknowledgement runs first, and may fail the history.
+      // A delayed acknowledgement runs first, and may fail the ledger.
       if (this.#isAbandoned) return
       this.#releasedZxid = this.#open!.storage.storedZxid
       this.#close()

@@ -5,7 +5,7 @@ import { cursorAt, encodeCursor, readCursor } from '../../../src/change-streams/
 import { CursorCheck } from '../../../src/change-streams/serving/cursor-check.ts'
 import { emptyTree, stampedAt } from '../../../src/change-streams/serving/stamp.ts'
 import type { JournalPosition } from '../../../src/change-journal/chunk.ts'
-import { treeOf } from '../../persistence/disk-history-fixture.ts'
+import { treeOf } from '../../persistence/disk-ledger-fixture.ts'
 import { create, JournalServer, proposalOf, startMs } from '../../change-journal/journal-fixture.ts'
 import { setData } from '../../replica-fixture.ts'
 import {
@@ -88,7 +88,7 @@ function fromSnapshot(afterMs: number, value = 'a'): JournalServer {
   const server = new JournalServer()
   server.wallMs = startMs + afterMs
   server.test.replace(treeOf([proposalOf(1, create('/a', value))]))
-  server.journal.termStarting(server.test.history.tree)
+  server.journal.termStarting(server.test.ledger.tree)
   server.journal.keepsGaps = true
   return server
 }

@@ -1,32 +1,32 @@
-/** A voter's history with a durable mark, on a disk that completes at once. */
+/** A voter's ledger with a durable mark, on a disk that completes at once. */
 import { readDurableMark } from '@quorate/log/damage/durable-mark'
-import type { DiskHistoryOptions } from '../../../src/persistence/disk-history-options.ts'
-import type { DiskHistory } from '../../../src/persistence/disk-history.ts'
+import type { DiskLedgerOptions } from '../../../src/persistence/disk-ledger-options.ts'
+import type { DiskLedger } from '../../../src/persistence/disk-ledger.ts'
 import { VirtualTime } from '../../../../consensus/test/world/virtual-time.ts'
-import { DyingDisk, folder, proposals, TestHistory } from '../disk-history-fixture.ts'
+import { DyingDisk, folder, proposals, TestLedger } from '../disk-ledger-fixture.ts'
 import { commit } from '../stored-fixture.ts'
 
 export class GuardedMember {
   readonly disk = new DyingDisk()
   readonly codes: string[] = []
-  readonly #options: Partial<DiskHistoryOptions>
+  readonly #options: Partial<DiskLedgerOptions>
   time!: VirtualTime
-  test!: TestHistory
+  test!: TestLedger
 
   /** It has committed 1:1 to 1:3 and 2:1, has logged 2:2, and has fsynced a mark that says so. */
-  constructor(options: Partial<DiskHistoryOptions> = {}) {
+  constructor(options: Partial<DiskLedgerOptions> = {}) {
     this.#options = options
     this.restart()
     commit(this.test, proposals(1, [1, 2, 3]))
     this.enter(2)
-    this.history.roll()
+    this.ledger.roll()
     commit(this.test, proposals(2, [1]))
     this.test.log(proposals(2, [2]))
     this.time.run(5_000)
   }
 
-  get history(): DiskHistory {
-    return this.test.history
+  get ledger(): DiskLedger {
+    return this.test.ledger
   }
 
   get mark() {
@@ -42,7 +42,7 @@ export class GuardedMember {
 
   enter(epoch: number): void {
     for (const name of ['acceptedEpoch', 'currentEpoch'] as const)
-      this.history.writeEpoch(name, epoch, () => {})
+      this.ledger.writeEpoch(name, epoch, () => {})
   }
 
   lose(...names: string[]): void {
@@ -52,18 +52,18 @@ export class GuardedMember {
 
   truncate(zxid: number): boolean | undefined {
     let result: boolean | undefined
-    this.history.truncate(zxid, (isDone) => (result = isDone))
+    this.ledger.truncate(zxid, (isDone) => (result = isDone))
     return result
   }
 
   restart(
     end: 'crash' | 'kill' = 'crash',
-    options: Partial<DiskHistoryOptions> = {},
+    options: Partial<DiskLedgerOptions> = {},
   ): 'sound' | 'damaged' | 'failed' {
     this.disk[end]()
     this.disk.left = Infinity
     const time = (this.time = new VirtualTime())
-    this.test = new TestHistory(this.disk, {
+    this.test = new TestLedger(this.disk, {
       // Preallocation is slow in memory.
       logOptions: { preallocateBytes: 0 },
       consensus: 'zab',
@@ -74,8 +74,8 @@ export class GuardedMember {
       ...options,
     })
     let isStarted = false
-    this.history.start(() => (isStarted = true))
+    this.ledger.start(() => (isStarted = true))
     if (!isStarted) return 'failed'
-    return this.history.needsSnapshot ? 'damaged' : 'sound'
+    return this.ledger.needsSnapshot ? 'damaged' : 'sound'
   }
 }

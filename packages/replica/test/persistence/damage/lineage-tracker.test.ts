@@ -6,13 +6,13 @@ import { durableMarkName, formatDurableMark } from '@quorate/log/damage/durable-
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { runCountMax } from '@quorate/protocol/peer/lineage'
-import { folder, proposals, treeOf } from '../disk-history-fixture.ts'
+import { folder, proposals, treeOf } from '../disk-ledger-fixture.ts'
 import { commit } from '../stored-fixture.ts'
 import { GuardedMember } from './guarded-member.ts'
 
 /** Each run as its first zxid and the one before it. */
-function runsOf({ history }: GuardedMember): number[][] {
-  return history.lineage.runs.map(({ firstZxid, previousZxid }) => [firstZxid, previousZxid])
+function runsOf({ ledger }: GuardedMember): number[][] {
+  return ledger.lineage.runs.map(({ firstZxid, previousZxid }) => [firstZxid, previousZxid])
 }
 
 const firstRuns = [
@@ -22,9 +22,9 @@ const firstRuns = [
 
 test('the runs of a history and its last commit survive a restart', () => {
   const member = new GuardedMember()
-  const before = member.history.lineage
+  const before = member.ledger.lineage
   member.restart()
-  assert.deepEqual([member.history.lineage, runsOf(member)], [before, firstRuns])
+  assert.deepEqual([member.ledger.lineage, runsOf(member)], [before, firstRuns])
   assert.equal(before.committedZxid, makeZxid(2, 1))
 })
 
@@ -40,12 +40,12 @@ test('a run is stored only once it is committed, and goes with its truncation', 
 
 test('a snapshot takes the runs away, and its sender gives back those that it contains', () => {
   const member = new GuardedMember()
-  const { lineage } = member.history
+  const { lineage } = member.ledger
   member.test.replace(treeOf([...proposals(1, [1, 2, 3]), ...proposals(2, [1, 2, 3])]))
   assert.deepEqual(runsOf(member), [])
   const later = { firstZxid: makeZxid(3, 1), previousZxid: makeZxid(2, 9), timeMs: 1 }
-  member.history.learnLineage({ ...lineage, chosenEpoch: 2, runs: [...lineage.runs, later] })
-  assert.deepEqual([runsOf(member), member.history.lineage.chosenEpoch], [firstRuns, 2])
+  member.ledger.learnLineage({ ...lineage, chosenEpoch: 2, runs: [...lineage.runs, later] })
+  assert.deepEqual([runsOf(member), member.ledger.lineage.chosenEpoch], [firstRuns, 2])
 })
 
 test('the oldest and the newest runs are kept, and the mark keeps its size', () => {
@@ -64,10 +64,10 @@ test('the oldest and the newest runs are kept, and the mark keeps its size', () 
 
 test('without a mark, the log files that begin an epoch identify the history', () => {
   const member = new GuardedMember()
-  const times = member.history.lineage.runs.map(({ timeMs }) => timeMs)
+  const times = member.ledger.lineage.runs.map(({ timeMs }) => timeMs)
   member.lose(durableMarkName)
   member.restart('crash', { recentCountMax: 0, commitsSessions: true })
-  const { runs, committedZxid, hasCommits } = member.history.lineage
+  const { runs, committedZxid, hasCommits } = member.ledger.lineage
   assert.deepEqual([runs.map(({ timeMs }) => timeMs), committedZxid, hasCommits], [times, 0, true])
 })
 
@@ -76,9 +76,9 @@ test('acceptedLoss.json of version 1 sets the chosen epoch, and a damaged one do
   const path = `${folder}/acceptedLoss.json`
   member.disk.install(path, utf8Encode('{"version":1,"epo\0\0":8}\n'))
   member.restart()
-  assert.equal(member.history.lineage.chosenEpoch, 0)
+  assert.equal(member.ledger.lineage.chosenEpoch, 0)
   writeAcceptedLoss(member.disk, folder, 8, rethrow)
   assert.deepEqual(member.disk.contents(path), utf8Encode('{"version":1,"epoch":8}\n'))
   member.restart()
-  assert.equal(member.history.lineage.chosenEpoch, 8)
+  assert.equal(member.ledger.lineage.chosenEpoch, 8)
 })

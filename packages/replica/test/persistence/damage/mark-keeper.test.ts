@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { memberHardState } from '@quorate/consensus/engine/hard-state'
 import { makeZxid } from '@quorate/protocol/txn/zxid'
 import { range } from '../../../../log/test/log-builder.ts'
-import { holdSyncs, proposals, streamOf, treeOf } from '../disk-history-fixture.ts'
+import { holdSyncs, proposals, streamOf, treeOf } from '../disk-ledger-fixture.ts'
 import { codeOf, commit } from '../stored-fixture.ts'
 import { GuardedMember } from './guarded-member.ts'
 
@@ -29,7 +29,7 @@ function boundsOf(member: GuardedMember): object {
 test('a change reaches the mark after 200 ms, and is durable after 5 s or a clean stop', () => {
   const changes: [(member: GuardedMember) => void, object][] = [
     [(it) => it.test.log(proposals(2, [3])), { durable: durable + 1 }],
-    [(it) => it.history.maintainStore(true), { committed: durable }],
+    [(it) => it.ledger.maintainStore(true), { committed: durable }],
     [(it) => it.enter(3), { epoch: 3, currentEpoch: 3 }],
   ]
   for (const [change, fields] of changes)
@@ -40,7 +40,7 @@ test('a change reaches the mark after 200 ms, and is durable after 5 s or a clea
       member.time.run(200)
       assert.deepEqual(boundsOf(member), { ...mark, ...fields })
       if (end === 'late') member.time.run(4_800)
-      if (end === 'clean') member.history.close(() => {})
+      if (end === 'clean') member.ledger.close(() => {})
       member.disk.crash()
       assert.deepEqual(boundsOf(member), end === 'early' ? mark : { ...mark, ...fields })
     }
@@ -48,11 +48,11 @@ test('a change reaches the mark after 200 ms, and is durable after 5 s or a clea
 
 test('an idle, closed, condemned or failed history has no timer, and leaves its mark alone', () => {
   const ends: ((member: GuardedMember) => void)[] = [
-    ({ time, history }) => (time.run(5_000), history.maintainStore(true)),
-    ({ history }) => history.close(() => {}),
-    ({ history }) => history.condemn('test', () => history.setPeersWithData([2])),
-    ({ history }) => history.condemn('test', () => history.sync(() => history.close(() => {}))),
-    ({ history }) => history.append(proposals(2, [9])[0]),
+    ({ time, ledger }) => (time.run(5_000), ledger.maintainStore(true)),
+    ({ ledger }) => ledger.close(() => {}),
+    ({ ledger }) => ledger.condemn('test', () => ledger.setPeersWithData([2])),
+    ({ ledger }) => ledger.condemn('test', () => ledger.sync(() => ledger.close(() => {}))),
+    ({ ledger }) => ledger.append(proposals(2, [9])[0]),
   ]
   for (const [index, end] of ends.entries()) {
     const member = new GuardedMember()
@@ -65,11 +65,11 @@ test('an idle, closed, condemned or failed history has no timer, and leaves its 
 
 test('a new peer is durable at once, and a known one costs no fsync', () => {
   const member = new GuardedMember()
-  member.history.setPeersWithData([2])
+  member.ledger.setPeersWithData([2])
   member.restart()
-  assert.deepEqual(member.history.peersWithData, [2])
+  assert.deepEqual(member.ledger.peersWithData, [2])
   const { syncCount } = member.disk
-  member.history.setPeersWithData([2])
+  member.ledger.setPeersWithData([2])
   assert.equal(member.disk.syncCount, syncCount)
 })
 
@@ -90,8 +90,8 @@ test('the mark has the ends of the last 16 epochs, and a start rebuilds a lost o
 
 test('the start of an epoch is neither a commit nor the end of an epoch', () => {
   const member = new GuardedMember()
-  member.test.replaceBy(streamOf(member.history.tree), makeZxid(3, 0))
-  member.history.maintainStore(true)
+  member.test.replaceBy(streamOf(member.ledger.tree), makeZxid(3, 0))
+  member.ledger.maintainStore(true)
   member.test.log(proposals(4, [1]))
   member.time.run(200)
   assert.deepEqual(boundsOf(member), { ...mark, durable: makeZxid(4, 1) })
@@ -99,10 +99,10 @@ test('the start of an epoch is neither a commit nor the end of an epoch', () => 
 
 test('a restart keeps a committed end of an epoch that it does not replay', () => {
   const member = new GuardedMember({ consensus: 'raft', keepsEpochFiles: false })
-  member.history.maintainStore(true)
+  member.ledger.maintainStore(true)
   member.test.log([...proposals(3, [1]), ...proposals(4, [1])])
   member.test.snapshot(member.disk)
-  member.history.close(() => member.restart())
+  member.ledger.close(() => member.restart())
   member.time.run(200)
   assert.deepEqual(member.mark.epochEnds, [firstEnd, durable])
 })
@@ -117,7 +117,7 @@ test('the mark is lowered durably, and no further than needed, before files lose
       (it) => it.test.replace(treeOf(proposals(1, [1]))),
       { durable: 0, committed: 0, epochEnds: [] },
     ],
-    [(it) => it.history.writeEpoch('currentEpoch', 1, () => {}), { currentEpoch: 1 }],
+    [(it) => it.ledger.writeEpoch('currentEpoch', 1, () => {}), { currentEpoch: 1 }],
   ]
   for (const [change, fields] of changes) {
     const member = new GuardedMember()
@@ -144,7 +144,7 @@ test('the mark is raised again after a refused truncation', () => {
 
 test('a failure to raise the mark is reported once, and a failure to lower it is fatal', () => {
   const member = new GuardedMember()
-  member.history.maintainStore(true)
+  member.ledger.maintainStore(true)
   member.disk.left = 0
   member.time.run(5_000)
   assert.deepEqual([member.codes, member.test.failures], [['error MARK_NOT_WRITTEN'], []])
@@ -158,8 +158,8 @@ test('the mark claims no epoch whose write is in flight', () => {
   const member = new GuardedMember()
   holdSyncs(member.disk, (path) => path.includes('Epoch'))
   member.disk.syncNames = () => {}
-  member.history.writeEpoch('currentEpoch', 3, () => {})
-  member.history.setPeersWithData([2])
+  member.ledger.writeEpoch('currentEpoch', 3, () => {})
+  member.ledger.setPeersWithData([2])
   assert.equal(member.mark.currentEpoch, 2)
 })
 
@@ -167,7 +167,7 @@ test('a mark whose write has failed is still lowered before a truncation', () =>
   const member = new GuardedMember()
   member.restart()
   member.disk.left = 0
-  member.history.setPeersWithData([2])
+  member.ledger.setPeersWithData([2])
   member.disk.left = Infinity
   member.truncate(durable)
   assert.deepEqual(member.mark.peers, [2])
@@ -175,7 +175,7 @@ test('a mark whose write has failed is still lowered before a truncation', () =>
 
 test('a start records the hard state that the mark had missed', () => {
   const member = new GuardedMember({ consensus: 'raft', keepsEpochFiles: false })
-  member.history.writeHardState(
+  member.ledger.writeHardState(
     memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 7 }),
     () => {},
   )
@@ -187,10 +187,10 @@ test('a start records the hard state that the mark had missed', () => {
 test('an fsync of the mark that was waiting does not follow a failure', () => {
   const member = new GuardedMember()
   const syncs = holdSyncs(member.disk, (path) => path.endsWith('Mark'))
-  member.history.setPeersWithData([2])
-  member.history.maintainStore(true)
+  member.ledger.setPeersWithData([2])
+  member.ledger.maintainStore(true)
   member.time.run(5_000)
-  member.history.append(proposals(2, [9])[0])
+  member.ledger.append(proposals(2, [9])[0])
   syncs.shift()!()
   assert.deepEqual(syncs, [])
 })
@@ -198,8 +198,8 @@ test('an fsync of the mark that was waiting does not follow a failure', () => {
 test('writes of the mark do not pile up behind a slow fsync', () => {
   const member = new GuardedMember()
   const syncs = holdSyncs(member.disk, (path) => path.endsWith('Mark'))
-  member.history.setPeersWithData([2])
-  member.history.maintainStore(true)
+  member.ledger.setPeersWithData([2])
+  member.ledger.maintainStore(true)
   member.time.run(1_000)
   syncs.shift()!()
   assert.equal(member.mark.committed, committed)
@@ -209,7 +209,7 @@ test('writes of the mark do not pile up behind a slow fsync', () => {
 
 test('a power failure does not take away the evidence that a start has seen', () => {
   const member = new GuardedMember()
-  member.history.roll()
+  member.ledger.roll()
   member.test.log(proposals(2, [3]))
   member.time.run(200)
   member.lose('log.200000003')

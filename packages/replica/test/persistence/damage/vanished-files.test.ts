@@ -3,12 +3,12 @@ import { test } from 'node:test'
 import {
   hasVanishedFile,
   isVolumeGone,
-  type ListedHistory,
+  type ListedLedger,
 } from '../../../src/persistence/damage/vanished-files.ts'
 
 const logs = (...zxids: number[]) =>
   zxids.map((zxid) => ({ zxid, name: `log.${zxid}`, path: `log.${zxid}` }))
-const whole: ListedHistory = {
+const whole: ListedLedger = {
   snapshotZxid: 4,
   logs: logs(1, 5, 7),
   earlierLogs: logs(1, 5, 7),
@@ -17,7 +17,7 @@ const whole: ListedHistory = {
 }
 const closed = { openLog: undefined, logs: [], earlierLogs: [] }
 
-const listings: [what: string, listed: Partial<ListedHistory>, hasVanished: boolean][] = [
+const listings: [what: string, listed: Partial<ListedLedger>, hasVanished: boolean][] = [
   ['nothing', {}, false],
   ['a log before the snapshot', { logs: logs(5, 7) }, false],
   ['a log after the snapshot', { logs: logs(1, 7) }, true],

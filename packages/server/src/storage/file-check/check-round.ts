@@ -1,7 +1,7 @@
 /**
  * One round of the background check: it reads what a restart would need, and replaces what is damaged.
  *
- * 1. A finding counts only if the replica serves, its history has the same revision, and no purge has passed the snapshot in question.
+ * 1. A finding counts only if the replica serves, its ledger has the same revision, and no purge has passed the snapshot in question.
  * 2. Nothing is set aside before a durable snapshot or checkpoint covers it, so a crash at any point loses nothing.
  * 3. Older logs go with a damaged one, oldest first, because a gap at the end of an epoch may be undetectable. To the change journal,
  *    backups and learners, that looks like a purge.
@@ -64,14 +64,14 @@ function hasPeer(status: EngineStatus | undefined): boolean {
 
 export class CheckRound {
   readonly #parts: RoundParts
-  readonly #history: FileUpkeep['history']
+  readonly #ledger: FileUpkeep['ledger']
   readonly #revision: number
-  /** The history's `creationFailure` when the round began to save the tree. */
+  /** The ledger's `creationFailure` when the round began to save the tree. */
   #knownFailure: Error | undefined
 
   constructor(parts: RoundParts) {
     this.#parts = parts
-    this.#history = parts.upkeep.history
+    this.#ledger = parts.upkeep.ledger
     this.#revision = parts.upkeep.revision ?? -1
   }
 
@@ -89,11 +89,11 @@ export class CheckRound {
     this.#requireValid()
     await this.#parts.putDirectoriesBack()
     // The open log may be in a directory that has been moved away.
-    if (upkeep.isUnsaved) this.#parts.driver.enter(() => this.#history.roll())
+    if (upkeep.isUnsaved) this.#parts.driver.enter(() => this.#ledger.roll())
     const small = await scanEngineFiles(upkeep, pacer)
     const [base] = await this.#listSnapshots()
     const [inBase, inLog] =
-      base === undefined ? [await this.#scanBase(base)] : await this.#scanHistory(base)
+      base === undefined ? [await this.#scanBase(base)] : await this.#scanLedger(base)
     const [marker] = await this.#listSnapshots()
     const isStoreRead = pacer.isStoreDue || (inBase ?? inLog) !== undefined
     const stored = isStoreRead ? await store?.next(marker?.zxid) : undefined
@@ -126,13 +126,13 @@ export class CheckRound {
   async confirmWritable(): Promise<void> {
     const { upkeep } = this.#parts
     if (upkeep.creationFailure === undefined) return
-    const { dataDirectory, logDirectory } = this.#history.backgroundFiles
+    const { dataDirectory, logDirectory } = this.#ledger.backgroundFiles
     for (const directory of [dataDirectory, logDirectory]) await requireWritable(directory)
     upkeep.creationFailure = undefined
   }
 
   /** @returns the findings in the snapshot, and in the logs after it */
-  async #scanHistory(base: SnapshotFile): Promise<readonly (Finding | undefined)[]> {
+  async #scanLedger(base: SnapshotFile): Promise<readonly (Finding | undefined)[]> {
     const { driver, verified } = this.#parts
     const scan = async (): Promise<readonly (Finding | undefined)[]> => [
       await this.#scanBase(base),
@@ -140,7 +140,7 @@ export class CheckRound {
     ]
     // A server without peers cannot repair itself at its next start, so it never skips its files.
     if (!hasPeer(driver.replica.engineStatus())) return await scan()
-    const position = `${this.#revision} ${this.#history.durableZxid}`
+    const position = `${this.#revision} ${this.#ledger.durableZxid}`
     const logs = await this.#listLogs()
     const paths = [base, ...logs.slice(indexAt(logs, base.zxid + 1))].map(({ path }) => path)
     return await verified.check(paths, position, scan)
@@ -149,11 +149,11 @@ export class CheckRound {
   async #scanBase(base: SnapshotFile | undefined): Promise<Finding | undefined> {
     const { pacer, store } = this.#parts
     if (base !== undefined) return await (store ? scanMarker : scanSnapshot)(base, pacer)
-    return { file: this.#history.backgroundFiles.dataDirectory, reason: 'there is no snapshot' }
+    return { file: this.#ledger.backgroundFiles.dataDirectory, reason: 'there is no snapshot' }
   }
 
   async #scanLog(after: Zxid): Promise<Finding | undefined> {
-    const { durableZxid: upTo, backgroundFiles } = this.#history
+    const { durableZxid: upTo, backgroundFiles } = this.#ledger
     const { logDirectory: directory, expectedZxids = [] } = backgroundFiles
     const logs = await this.#listLogs()
     return await scanLog({ directory, logs, after, upTo, expectedZxids }, this.#parts.pacer)
@@ -162,12 +162,12 @@ export class CheckRound {
   /** Saves the tree. @returns the files that must no longer be read */
   async #supersede(damaged: readonly DataFile[], isLogLost: boolean): Promise<DataFile[]> {
     const { driver, store, upkeep } = this.#parts
-    if (isLogLost) await requireWritable(this.#history.backgroundFiles.logDirectory)
+    if (isLogLost) await requireWritable(this.#ledger.backgroundFiles.logDirectory)
     this.#requireValid()
     this.#knownFailure = upkeep.creationFailure
-    driver.enter(() => this.#history.roll())
+    driver.enter(() => this.#ledger.roll())
     // The open log may hold transactions that the tree has yet to apply.
-    const { lastZxid } = this.#history
+    const { lastZxid } = this.#ledger
     await this.#until(() => driver.replica.lastZxid >= lastZxid)
     const saved = await (store ? this.#takeCheckpoint(lastZxid) : this.#takeSnapshot())
     assertInvariant(saved.zxid >= lastZxid, 'the saved tree covers the rolled log', saved.zxid)
@@ -203,7 +203,7 @@ export class CheckRound {
     const { replica } = this.#parts.driver
     for (;;) {
       const count = replica.storeStatus()?.checkpointCount
-      this.#history.requestCheckpoint()
+      this.#ledger.requestCheckpoint()
       replica.requestTurnEnd()
       await this.#until(() => replica.storeStatus()?.checkpointCount !== count)
       const [marker] = await this.#listSnapshots()
@@ -266,12 +266,12 @@ export class CheckRound {
   }
 
   #listSnapshots(): Promise<readonly SnapshotFile[]> {
-    const { disk, dataDirectory } = this.#history.backgroundFiles
+    const { disk, dataDirectory } = this.#ledger.backgroundFiles
     return readInBackground(disk, (view) => listSnapshots(view, dataDirectory))
   }
 
   #listLogs(): Promise<readonly DataFile[]> {
-    const { disk, logDirectory } = this.#history.backgroundFiles
+    const { disk, logDirectory } = this.#ledger.backgroundFiles
     return readInBackground(disk, (view) => listLogs(view, logDirectory))
   }
 

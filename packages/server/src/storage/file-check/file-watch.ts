@@ -49,7 +49,7 @@ export class FileWatch {
     // One call at a time, so that a stalled volume holds only one thread.
     for (const folder of this.#folders) state += `${await stateOf(folder)},`
     if (state === this.#examined) return false
-    const { durableZxid, backgroundFiles } = upkeep.history
+    const { durableZxid, backgroundFiles } = upkeep.ledger
     const openLog = upkeep.log.openPath
     const { disk, dataDirectory, logDirectory } = backgroundFiles
     const isInPlace = (await place.isIntact()) && !(await snapshots.isStoreDeleted())
@@ -72,9 +72,9 @@ export class FileWatch {
 
   /** While it stays the same, the server itself removes no file that a restart needs. Undefined while it may, or needs none. */
   get #version(): string | undefined {
-    const { revision, history } = this.#parts.upkeep
-    if (revision === undefined || history.repair.damage !== undefined) return undefined
-    return `${revision} ${history.repair.count}`
+    const { revision, ledger } = this.#parts.upkeep
+    if (revision === undefined || ledger.repair.damage !== undefined) return undefined
+    return `${revision} ${ledger.repair.count}`
   }
 }
 

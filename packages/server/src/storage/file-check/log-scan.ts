@@ -44,7 +44,7 @@ class LogScan {
   hasRepeats = false
   readonly #range: LogRange
   readonly #pacer: CheckPacer
-  /** The history is complete up to here. */
+  /** The ledger is complete up to here. */
   #reached: Zxid
   #previous: Zxid = 0
   #hasGap = false

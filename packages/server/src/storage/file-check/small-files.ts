@@ -24,7 +24,7 @@ export async function scanEngineFiles(
 ): Promise<EngineFinding[]> {
   const findings: EngineFinding[] = []
   for (const [name, text] of Object.entries(textByNameOf(upkeep))) {
-    const file = `${upkeep.history.backgroundFiles.dataDirectory}/${name}`
+    const file = `${upkeep.ledger.backgroundFiles.dataDirectory}/${name}`
     const finding = await scan(file, pacer, (bytes) =>
       name === hardStateFileName
         ? reformatted(bytes.toString()) === text
@@ -39,8 +39,8 @@ export function scanMarker(marker: DataFile, pacer: CheckPacer): Promise<Finding
   return scan(marker.path, pacer, (bytes) => bytes.equals(markerBytes(marker.zxid)))
 }
 
-function textByNameOf({ history, hasEpochFiles }: FileUpkeep): Record<string, string> {
-  const { hardState, acceptedEpoch, currentEpoch } = history
+function textByNameOf({ ledger, hasEpochFiles }: FileUpkeep): Record<string, string> {
+  const { hardState, acceptedEpoch, currentEpoch } = ledger
   if (hardState !== undefined)
     return {
       [hardStateFileName]: formatHardState(hardState),

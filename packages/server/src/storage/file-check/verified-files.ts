@@ -14,7 +14,7 @@ export class VerifiedFiles {
 
   /**
    * Calls `scan`, unless it has recently found the same files intact.
-   * @param position identifies the part of the history that the files must hold
+   * @param position identifies the part of the ledger that the files must hold
    * @param scan returns its findings
    */
   async check<Found>(

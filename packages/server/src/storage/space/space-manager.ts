@@ -287,7 +287,7 @@ export class SpaceManager {
       if (this.#isSnapshotDue(measured)) driver.enter(() => driver.replica.saveTree())
       // Logs are removed as whole files.
       if (bytesOf(ofKind(files, 'log').slice(-1)) >= plan.intervalBytes / 4)
-        driver.enter(() => driver.replica.upkeep?.history.roll())
+        driver.enter(() => driver.replica.upkeep?.ledger.roll())
       // A compaction takes space until the checkpoints before it are gone, so a checkpoint that is due goes first.
       if (plan.data.deficitBytes > 0 && driver.replica.saveState === 'idle')
         void this.#compact(measured)

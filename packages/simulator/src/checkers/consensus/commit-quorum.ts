@@ -40,7 +40,7 @@ export class CommitQuorum implements Checker {
   readonly reads: Checker['reads'] = [
     'synced',
     'loaded',
-    'historyCut',
+    'ledgerTruncated',
     'serverEnded',
     'termEnded',
     'membershipChanged',
@@ -75,7 +75,7 @@ export class CommitQuorum implements Checker {
         if (observation.view.lastZxid === 0 && this.#lostDisks.has(observation.server))
           return undefined
         return this.#endsAt(observation.server, observation.view.lastZxid)
-      case 'historyCut':
+      case 'ledgerTruncated':
         return this.#endsAt(observation.server, observation.zxid)
       case 'serverEnded':
         this.#leadings.delete(observation.server)

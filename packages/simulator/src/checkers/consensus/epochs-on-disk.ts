@@ -21,7 +21,7 @@ export class EpochsOnDisk implements Checker {
   readonly reads: Checker['reads'] = [
     'synced',
     'loaded',
-    'historyCut',
+    'ledgerTruncated',
     'serverEnded',
     'membershipChanged',
     'epochOnDisk',
@@ -47,7 +47,7 @@ export class EpochsOnDisk implements Checker {
       case 'loaded':
         this.#durableByServer.set(observation.server, observation.view.lastZxid)
         return undefined
-      case 'historyCut':
+      case 'ledgerTruncated':
         this.#durableByServer.set(observation.server, observation.zxid)
         return undefined
       case 'serverEnded':

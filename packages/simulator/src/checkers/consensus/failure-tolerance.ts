@@ -25,7 +25,7 @@ export class FailureTolerance implements Checker {
   readonly reads: Checker['reads'] = [
     ...committingTypes,
     'synced',
-    'historyCut',
+    'ledgerTruncated',
     'serverEnded',
     'membershipChanged',
     'toleranceReported',
@@ -64,7 +64,7 @@ export class FailureTolerance implements Checker {
   }
 
   #follow(observation: Observation, atUs: number): void {
-    if (observation.type === 'synced' || observation.type === 'historyCut')
+    if (observation.type === 'synced' || observation.type === 'ledgerTruncated')
       this.#durableByServer.set(observation.server, observation.zxid)
     else if (observation.type === 'loaded' && observation.cause !== 'held')
       this.#durableByServer.set(observation.server, observation.view.lastZxid)

@@ -27,7 +27,7 @@ export class StoredTransactions implements Checker {
   readonly reads: Checker['reads'] = [
     'storeChanged',
     'synced',
-    'historyCut',
+    'ledgerTruncated',
     'loaded',
     'recovered',
     'termStarted',
@@ -54,7 +54,7 @@ export class StoredTransactions implements Checker {
       case 'synced':
         server.durableZxid = observation.zxid
         return undefined
-      case 'historyCut':
+      case 'ledgerTruncated':
         return this.#loaded(server, observation.zxid)
       case 'loaded':
         return this.#loaded(server, observation.view.lastZxid)

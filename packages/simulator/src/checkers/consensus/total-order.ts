@@ -4,7 +4,7 @@ import type { Txn } from '@quorate/protocol/txn/txn-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type {
   Applied,
-  HistoryCut,
+  LedgerTruncated,
   Loaded,
   Observation,
   Proposed,
@@ -90,8 +90,8 @@ export class TotalOrder implements Checker {
         return told(observation.server, this.#recovered(observation))
       case 'loaded':
         return told(observation.server, this.#loaded(observation))
-      case 'historyCut':
-        return told(observation.server, this.#historyCut(observation))
+      case 'ledgerTruncated':
+        return told(observation.server, this.#ledgerTruncated(observation))
       case 'syncPlanned':
         this.#planned(observation)
         return undefined
@@ -100,7 +100,7 @@ export class TotalOrder implements Checker {
         return undefined
       case 'termStarted':
         return told(observation.server, this.#termStarted(observation))
-      case 'historyDistrusted':
+      case 'ledgerDistrusted':
         // A repair that a crash has interrupted starts again.
         this.#server(observation.server).isDamaged = true
         return undefined
@@ -209,7 +209,7 @@ export class TotalOrder implements Checker {
       : `replaces its log with a snapshot at ${formatZxid(entry.zxid)}, although it matches its leader's history up to ${formatZxid(common.at(-1)!.zxid)}`
   }
 
-  #historyCut({ server: name, zxid }: HistoryCut): string | undefined {
+  #ledgerTruncated({ server: name, zxid }: LedgerTruncated): string | undefined {
     const server = this.#server(name)
     server.isMember = true
     const entry = this.#chronicle.entryOf(zxid)

@@ -50,9 +50,9 @@ interface Server {
   resumedReadingAtUs: number
   readonly reloads: NeedlessReloads
   /** Since the last term ended, whether the server has loaded its state or has been sent a snapshot. */
-  hasNewHistory: boolean
+  hasNewLedger: boolean
   /** A connection that was released in that time because the history changes. */
-  releasedForHistory: number | undefined
+  releasedForLedger: number | undefined
 }
 
 /** A server notices the first bytes of a long message only at its next check, half a tick later. */
@@ -119,9 +119,9 @@ export class HeldConnections implements Checker {
     switch (observation.type) {
       case 'termStarted':
         server.term = observation
-        return server.releasedForHistory === undefined || server.hasNewHistory
+        return server.releasedForLedger === undefined || server.hasNewLedger
           ? undefined
-          : `released n${server.releasedForHistory} because its history changes, but has kept its history`
+          : `released n${server.releasedForLedger} because its history changes, but has kept its history`
       case 'epochOnDisk':
         server.zabEpoch = observation.epoch
         return undefined
@@ -146,7 +146,7 @@ export class HeldConnections implements Checker {
         return overdue(server, this.#ending, atUs)
       case 'loaded':
       case 'synchronised':
-        server.hasNewHistory ||= observation.type === 'loaded' || observation.kind === 'SNAP'
+        server.hasNewLedger ||= observation.type === 'loaded' || observation.kind === 'SNAP'
         return undefined
       case 'proposed': {
         const { type, clientId } = observation.txn.header
@@ -228,7 +228,7 @@ export class HeldConnections implements Checker {
         return leftMs > 0 ? `could have held it for ${leftMs} ms more` : undefined
       }
       case 'history':
-        server.releasedForHistory = connection.connection
+        server.releasedForLedger = connection.connection
         return undefined
       case 'session':
         return this.#isLogged(connection) && !this.#ending.has(session)
@@ -273,8 +273,8 @@ export class HeldConnections implements Checker {
         resumedReadingAtUs: 0,
         zabEpoch: 0,
         reloads: new NeedlessReloads(),
-        hasNewHistory: false,
-        releasedForHistory: undefined,
+        hasNewLedger: false,
+        releasedForLedger: undefined,
       }
       this.#servers.set(name, server)
     }
@@ -289,8 +289,8 @@ function endTerm(server: Server, atUs: number): void {
   for (const connection of connections.values())
     connection.hold ??= holdOf(server, term, connection, atUs)
   server.term = undefined
-  server.hasNewHistory = false
-  server.releasedForHistory = undefined
+  server.hasNewLedger = false
+  server.releasedForLedger = undefined
   heardAtUs.leaders.clear()
   heardAtUs.learners.clear()
 }

@@ -17,10 +17,10 @@ export class NeedlessReloads {
     'serverEnded',
     'proposed',
     'applied',
-    'historyCut',
+    'ledgerTruncated',
     'loaded',
     'synchronised',
-    'historyRequested',
+    'ledgerRequested',
     'epochOnDisk',
     'hardStateOnDisk',
   ]
@@ -40,7 +40,7 @@ export class NeedlessReloads {
         break
       case 'serverEnded':
       case 'synchronised':
-      case 'historyRequested':
+      case 'ledgerRequested':
       case 'hardStateOnDisk':
         this.#mayApplyFromUs = 0
         break
@@ -52,7 +52,7 @@ export class NeedlessReloads {
       case 'proposed':
         this.#loggedZxid = observation.zxid
         break
-      case 'historyCut':
+      case 'ledgerTruncated':
         this.#hasShrunk = observation.zxid < this.#loggedZxid
         this.#loggedZxid = observation.zxid
         break

@@ -38,11 +38,11 @@ export class HistoryRetention implements Checker {
   readonly name = 'history-retention'
   readonly reads: Checker['reads'] = [
     'retained',
-    'historyUnwritable',
+    'ledgerUnwritable',
     'fileRemoved',
     'serverEnded',
     'synchronised',
-    'historyFetching',
+    'ledgerFetching',
     'loaded',
     'termStarted',
     'termEnded',
@@ -64,7 +64,7 @@ export class HistoryRetention implements Checker {
         return this.#retained(server, observation, atUs)
       case 'ticked':
         return this.#gapProblem(observation.server, server, atUs)
-      case 'historyUnwritable':
+      case 'ledgerUnwritable':
         server.isDamaged = server.hasDiskFailed = true
         break
       case 'fileRemoved':
@@ -82,7 +82,7 @@ export class HistoryRetention implements Checker {
       case 'synchronised':
         server.isReplacing ||= observation.kind === 'SNAP'
         break
-      case 'historyFetching':
+      case 'ledgerFetching':
         // A prospective leader may install a voter's snapshot, and a restart completes that installation.
         server.isReplacing = true
         break

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DurableMessages } from '../../../src/checkers/consensus/durable-messages.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { appends, ends, judge, logs, type Steps, stores, write, zxidOf } from './log-histories.ts'
+import { appends, ends, judge, logs, type Steps, stores, write, zxidOf } from './log-ledgers.ts'
 
 const check = (consensus: 'raft' | 'paxos', ...steps: Steps): string =>
   judge(consensus, (chronicle) => new DurableMessages(chronicle, consensus), steps)

@@ -67,7 +67,7 @@ test('epochs-on-disk: who takes an epoch has all that its leader began with', ()
 })
 
 test('epochs-on-disk: what was on a disk counts until it is cut off or the disk is lost', () => {
-  const cut: Observation = { type: 'historyCut', server: 'server2', zxid: 0 }
+  const cut: Observation = { type: 'ledgerTruncated', server: 'server2', zxid: 0 }
   const has = syncs('server2', epoch + 1)
   assert.match(judge(...begun, has, cut, hasEpoch('server2', 2))!, /its log up to 0/)
   assert.match(

@@ -12,7 +12,7 @@ import {
   reconfiguration,
   type Steps,
   zxidOf,
-} from './log-histories.ts'
+} from './log-ledgers.ts'
 
 function reports(tolerance: number, epoch = 1): Observation {
   return { type: 'toleranceReported', server: 'server1', epoch, tolerance }

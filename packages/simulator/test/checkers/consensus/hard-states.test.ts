@@ -13,7 +13,7 @@ import {
   stores,
   write,
   zxidOf,
-} from './log-histories.ts'
+} from './log-ledgers.ts'
 
 const raft = (...steps: Steps): string => judge('raft', (it) => new HardStates(it, 'raft'), steps)
 const paxos = (...steps: Steps): string =>

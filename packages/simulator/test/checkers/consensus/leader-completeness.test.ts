@@ -13,7 +13,7 @@ import {
   stores,
   write,
   zxidOf,
-} from './log-histories.ts'
+} from './log-ledgers.ts'
 
 const check = (consensus: 'raft' | 'paxos', ...steps: Steps): string =>
   judge(consensus, (chronicle) => new LeaderCompleteness(chronicle), steps)

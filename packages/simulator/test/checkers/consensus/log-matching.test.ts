@@ -12,11 +12,11 @@ import {
   type Steps,
   write,
   zxidOf,
-} from './log-histories.ts'
+} from './log-ledgers.ts'
 
 const check = (...steps: Steps): string => judge('raft', undefined, steps)
 
-const cut = (zxid: number): Observation => ({ type: 'historyCut', server: 'server2', zxid })
+const cut = (zxid: number): Observation => ({ type: 'ledgerTruncated', server: 'server2', zxid })
 
 /** Nothing is committed. The logs agree up to 1:2, and server1 begins to synchronise server2 a second time. */
 function diverged(kind: Synchronised['kind']): readonly Observation[] {
@@ -47,7 +47,7 @@ test('a snapshot erases nothing that the leader has in its log', () => {
 })
 
 test('a server that repeats its repair may get an older snapshot', () => {
-  const distrusts: Observation = { type: 'historyDistrusted', server: 'server2' }
+  const distrusts: Observation = { type: 'ledgerDistrusted', server: 'server2' }
   assert.equal(check(diverged('SNAP'), distrusts, loads(2, zxidOf(1, 1), 'replaced')), '')
 })
 

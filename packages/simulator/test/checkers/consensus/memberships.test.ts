@@ -14,7 +14,7 @@ import {
   type Steps,
   write,
   zxidOf,
-} from './log-histories.ts'
+} from './log-ledgers.ts'
 
 const check = (...steps: Steps): string =>
   judge('paxos', (chronicle) => new Memberships(chronicle, 'paxos'), steps)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StoredTransactions } from '../../../src/checkers/consensus/stored-transactions.ts'
 import type { StoreChanged } from '../../../src/history/observation.ts'
-import { applies, judge, leads, logs, type Steps, write, zxidOf } from './log-histories.ts'
+import { applies, judge, leads, logs, type Steps, write, zxidOf } from './log-ledgers.ts'
 
 const check = (...steps: Steps): string =>
   judge('paxos', (chronicle) => new StoredTransactions(chronicle), steps)

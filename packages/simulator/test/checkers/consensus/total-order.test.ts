@@ -60,7 +60,11 @@ const ends = (server: string): Observation => ({
   losesPower: true,
   losesDisk: false,
 })
-const cuts = (server: string, zxid: Zxid): Observation => ({ type: 'historyCut', server, zxid })
+const cuts = (server: string, zxid: Zxid): Observation => ({
+  type: 'ledgerTruncated',
+  server,
+  zxid,
+})
 const syncs = (server: string, zxid: Zxid): Observation => ({ type: 'synced', server, zxid })
 
 /** Two servers in their first epoch, with one transaction that is committed. */

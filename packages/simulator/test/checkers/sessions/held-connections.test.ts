@@ -101,13 +101,13 @@ test('held-connections: a truncation reloads the tree only if there was a reason
   const diff: Observation = { type: 'synchronised', server, by: 'server2', kind: 'DIFF' }
   const verdict = (...between: readonly Observation[]): string | undefined => {
     const reloads = new NeedlessReloads()
-    const cut: Observation = { type: 'historyCut', server, zxid: 1 }
+    const cut: Observation = { type: 'ledgerTruncated', server, zxid: 1 }
     for (const it of [created, proposed(tail), ended, ...between, cut]) reloads.observe(it, 0)
     const view = { lastZxid: 1 } as TreeView
     return reloads.observe({ type: 'loaded', server, cause: 'truncated', view }, 0)
   }
   assert.equal(verdict(diff, applied(tail)), undefined)
-  assert.equal(verdict({ type: 'historyRequested', server }, applied(tail)), undefined)
+  assert.equal(verdict({ type: 'ledgerRequested', server }, applied(tail)), undefined)
   assert.match(verdict(applied(tail), diff)!, /had no reason/)
   assert.match(verdict()!, /had no reason/)
 })

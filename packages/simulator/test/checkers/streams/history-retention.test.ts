@@ -32,7 +32,7 @@ function check(...observations: Observation[]): string {
 
 test('a server loses history only to retention, a power failure, its disk or a snapshot', () => {
   assert.equal(check(retained(9, true)), 'correct')
-  for (const cause of [ended(true), snapshot, { type: 'historyUnwritable', server } as const])
+  for (const cause of [ended(true), snapshot, { type: 'ledgerUnwritable', server } as const])
     assert.equal(check(cause, retained(9)), 'correct')
   assert.equal(check(loaded('replaced'), retained(9)), 'correct')
   assert.match(check(loaded('truncated'), retained(9)), /without a reason/)

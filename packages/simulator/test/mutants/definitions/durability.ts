@@ -7,7 +7,7 @@ export const durabilityMutants: readonly Mutant[] = [
     explanation: 'One transaction in fifty is not written to the log.',
     edits: [
       {
-        file: 'replica/src/persistence/history-log.ts',
+        file: 'replica/src/persistence/ledger-log.ts',
         original: 'this.#log.append(zxid, bytes)',
         replacement: 'if (zxid % 50 !== 0) this.#log.append(zxid, bytes)',
       },
@@ -24,11 +24,11 @@ export const durabilityMutants: readonly Mutant[] = [
       {
         file: 'consensus/src/zab/learner/learned-epoch.ts',
         original: '(done) => logSync.flush(done),',
-        replacement: "(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),",
+        replacement: "(done) => ports.ledger.writeEpoch('currentEpoch', this.#epoch, done),",
       },
       {
         file: 'consensus/src/zab/learner/learned-epoch.ts',
-        original: `(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),
+        original: `(done) => ports.ledger.writeEpoch('currentEpoch', this.#epoch, done),
           () => this.#acceptLeader(acknowledged),`,
         replacement: `(done) => logSync.flush(done),
           () => this.#acceptLeader(acknowledged),`,
@@ -80,10 +80,10 @@ export const durabilityMutants: readonly Mutant[] = [
         replacement: 'if (false)',
       },
       {
-        file: 'consensus/src/zab/learner/learned-history.ts',
-        original: 'ports.history.append(window.push(zxid, bytes, start, end))\n',
+        file: 'consensus/src/zab/learner/learned-ledger.ts',
+        original: 'ports.ledger.append(window.push(zxid, bytes, start, end))\n',
         replacement:
-          'this.#ackedZxid ??= last\n    ports.history.append(window.push(zxid, bytes, start, end))\n',
+          'this.#ackedZxid ??= last\n    ports.ledger.append(window.push(zxid, bytes, start, end))\n',
       },
     ],
   },

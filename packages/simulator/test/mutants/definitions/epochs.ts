@@ -9,7 +9,7 @@ export const epochMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'consensus/src/zab/learner/learned-epoch.ts',
-        original: "(done) => history.writeEpoch('acceptedEpoch', this.#epoch, done),",
+        original: "(done) => ledger.writeEpoch('acceptedEpoch', this.#epoch, done),",
         replacement: '(done) => done(),',
       },
     ],
@@ -27,7 +27,7 @@ export const epochMutants: readonly Mutant[] = [
       {
         file: 'consensus/src/zab/learner/learned-epoch.ts',
         original: 'if (this.#epoch <= accepted) return this.#acceptEpoch(-1)',
-        replacement: 'if (this.#epoch <= accepted) return this.#acceptEpoch(history.currentEpoch)',
+        replacement: 'if (this.#epoch <= accepted) return this.#acceptEpoch(ledger.currentEpoch)',
       },
     ],
   },
@@ -37,7 +37,7 @@ export const epochMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'consensus/src/zab/learner/learned-epoch.ts',
-        original: "(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),",
+        original: "(done) => ports.ledger.writeEpoch('currentEpoch', this.#epoch, done),",
         replacement: '(done) => done(),',
       },
     ],

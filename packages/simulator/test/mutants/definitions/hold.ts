@@ -47,8 +47,8 @@ export const holdMutants: readonly Mutant[] = [
       forcedFlush,
       {
         file: termHost,
-        original: '  historyChanges(): void {',
-        replacement: `  historyChanges(): void {
+        original: '  ledgerChanges(): void {',
+        replacement: `  ledgerChanges(): void {
     for (const it of this.#service?.connections() ?? []) it.flush(true)`,
       },
     ],

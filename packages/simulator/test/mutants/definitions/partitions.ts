@@ -199,15 +199,15 @@ const generalBugs: readonly Mutant[] = [
     'partitioned-ack-before-fsync',
     'A Zab follower of a partitioned ensemble acknowledges a proposal before it is durable.',
     {
-      file: 'consensus/src/zab/learner/learned-history.ts',
+      file: 'consensus/src/zab/learner/learned-ledger.ts',
       original: 'const { durable } = this.#parts.logSync',
       replacement: 'const durable = this.#parts.window.lastZxid',
     },
     {
-      file: 'consensus/src/zab/learner/learned-history.ts',
-      original: 'ports.history.append(window.push(zxid, bytes, start, end))\n',
+      file: 'consensus/src/zab/learner/learned-ledger.ts',
+      original: 'ports.ledger.append(window.push(zxid, bytes, start, end))\n',
       replacement:
-        'ports.history.append(window.push(zxid, bytes, start, end))\n    this.#acknowledge()\n',
+        'ports.ledger.append(window.push(zxid, bytes, start, end))\n    this.#acknowledge()\n',
     },
   ),
   {

@@ -35,7 +35,7 @@ export const recoveryMutants: readonly Mutant[] = [
         file: 'replica/src/persistence/periodic-snapshots.ts',
         original: '    if (this.#schedule.isDueAfter(lengthBytes)) this.#isDue = true\n',
         replacement: `    if (!this.#schedule.isDueAfter(lengthBytes)) return
-    const { watches } = this.#history.tree
+    const { watches } = this.#ledger.tree
     watches.halfDone = () => {
       watches.halfDone = undefined
       this.#isDue = true

@@ -50,12 +50,12 @@ export const synchronisationMutants: readonly Mutant[] = [
         replacement: 'if (epochOf(peer) === epochOf(max) || window.has(peer))',
       },
       {
-        file: 'consensus/src/zab/learner/learned-history.ts',
+        file: 'consensus/src/zab/learner/learned-ledger.ts',
         original: 'if (!isNext || start < 0)',
         replacement: 'if (start < 0)',
       },
       {
-        file: 'replica/src/persistence/history-log.ts',
+        file: 'replica/src/persistence/ledger-log.ts',
         original: 'if (zxid > this.#lastZxid && !isSuccessor(this.#lastZxid, zxid)) {',
         replacement: 'if (false) {',
       },
@@ -79,7 +79,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     explanation: 'A TRUNC truncates the log but leaves the in-memory tree unchanged.',
     edits: [
       {
-        file: 'replica/src/persistence/disk-history.ts',
+        file: 'replica/src/persistence/disk-ledger.ts',
         original: 'if (error === undefined) return this.#load(load, () => finish(true))',
         replacement: `if (error === undefined) {
             this.#adopt(this.#tree, zxid, [])
@@ -95,12 +95,12 @@ export const synchronisationMutants: readonly Mutant[] = [
     explanation: 'A SNAP replaces the data on disk but leaves the in-memory tree unchanged.',
     edits: [
       {
-        file: 'replica/src/persistence/disk-history.ts',
+        file: 'replica/src/persistence/disk-ledger.ts',
         original: '          this.#leaveTree()\n          left()',
         replacement: 'this.kept = this.#tree\nthis.#leaveTree()\nleft()',
       },
       {
-        file: 'replica/src/persistence/disk-history.ts',
+        file: 'replica/src/persistence/disk-ledger.ts',
         original: 'this.#replaced(state, installed)',
         replacement: 'this.#replaced({ ...state, tree: this.kept }, installed)',
       },
@@ -117,19 +117,19 @@ export const synchronisationMutants: readonly Mutant[] = [
     // NEWLEADER, and nothing gets between them.
     edits: [
       {
-        file: 'replica/src/persistence/history-log.ts',
+        file: 'replica/src/persistence/ledger-log.ts',
         original: '      this.#log.append(zxid, bytes)\n',
         replacement: `      if (this.onlyInMemory === undefined) this.#log.append(zxid, bytes)
       else this.onlyInMemory.proposals.push(proposal)
 `,
       },
       {
-        file: 'replica/src/persistence/history-log.ts',
+        file: 'replica/src/persistence/ledger-log.ts',
         original: 'const upTo = this.#lastZxid\n',
         replacement: 'const upTo = this.onlyInMemory?.durable ?? this.#lastZxid\n',
       },
       {
-        file: 'replica/src/persistence/history-log.ts',
+        file: 'replica/src/persistence/ledger-log.ts',
         original: '  roll(): void {\n',
         replacement: `  appendHeld({ zxid, bytes }) {
     this.#log.append(zxid, bytes)
@@ -139,7 +139,7 @@ export const synchronisationMutants: readonly Mutant[] = [
 `,
       },
       {
-        file: 'replica/src/persistence/disk-history.ts',
+        file: 'replica/src/persistence/disk-ledger.ts',
         original: '  roll(): void {\n',
         replacement: `  get onlyInMemory() {
     return this.#log.onlyInMemory
@@ -153,7 +153,7 @@ export const synchronisationMutants: readonly Mutant[] = [
 `,
       },
       {
-        file: 'replica/src/persistence/disk-history.ts',
+        file: 'replica/src/persistence/disk-ledger.ts',
         original: '    this.#guard.writeEpoch(name, epoch, this.#guarded(written))\n',
         replacement: `    const { onlyInMemory } = this
     const write = () => this.#guard.writeEpoch(name, epoch, this.#guarded(written))
@@ -171,7 +171,7 @@ export const synchronisationMutants: readonly Mutant[] = [
         file: 'consensus/src/zab/learner/learned-state.ts',
         original: '    this.#owner = owner\n',
         replacement: `    this.#owner = owner
-    parts.ports.history.forgetPendingState()
+    parts.ports.ledger.forgetPendingState()
 `,
       },
       {
@@ -182,14 +182,14 @@ export const synchronisationMutants: readonly Mutant[] = [
 `,
       },
       {
-        file: 'replica/src/persistence/disk-history.ts',
+        file: 'replica/src/persistence/disk-ledger.ts',
         original: '      manager: this.#manager,\n',
         replacement: `manager: this.#manager,
 hold: (adopt) => (this.onlyInMemory = { durable: this.durableZxid, adopt, proposals: [] }),
 `,
       },
       {
-        file: 'replica/src/persistence/history-installer.ts',
+        file: 'replica/src/persistence/ledger-installer.ts',
         original: 'adoptReceivedState(disk, host.directories, state, adopted)',
         replacement: `{
   host.hold((done) => adoptReceivedState(disk, host.directories, state, done))
@@ -221,7 +221,7 @@ hold: (adopt) => (this.onlyInMemory = { durable: this.durableZxid, adopt, propos
         replacement: 'if (false)',
       },
       {
-        file: 'replica/src/persistence/history-log-reader.ts',
+        file: 'replica/src/persistence/ledger-log-reader.ts',
         original: 'return this.#reader.next() && this.#isNext(this.#reader.zxid)',
         replacement: 'return this.#reader.next()',
       },
@@ -251,9 +251,9 @@ hold: (adopt) => (this.onlyInMemory = { durable: this.durableZxid, adopt, propos
     edits: [
       {
         file: 'replica/src/persistence/periodic-snapshots.ts',
-        original: 'this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)\n',
-        replacement: `this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)
-    this.#isDue = this.#history.replayed.replayedCount > 0
+        original: 'this.#schedule = new SnapshotSchedule(this.#options, this.#ledger.replayed)\n',
+        replacement: `this.#schedule = new SnapshotSchedule(this.#options, this.#ledger.replayed)
+    this.#isDue = this.#ledger.replayed.replayedCount > 0
     this.takeDue()
 `,
       },

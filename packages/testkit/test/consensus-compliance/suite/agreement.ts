@@ -1,5 +1,5 @@
 /**
- * The history that an ensemble has agreed on, and the invariants that hold throughout every run. The first server that delivers a
+ * The ledger that an ensemble has agreed on, and the invariants that hold throughout every run. The first server that delivers a
  * transaction in a term, or starts to lead with it, fixes its position for all servers.
  *
  * 1. Total order: every server has the fixed transaction at each position, and zxids increase.
@@ -45,7 +45,7 @@ export class Agreement {
     return this.#epochMax
   }
 
-  leadingStarted(serverId: number, epoch: number, history: readonly Proposal[]): void {
+  leadingStarted(serverId: number, epoch: number, ledger: readonly Proposal[]): void {
     if (this.#parts.hasEpochs) {
       const other = this.#leaderByEpoch.get(epoch)
       if (other !== undefined)
@@ -55,19 +55,19 @@ export class Agreement {
     }
     this.#leaderByEpoch.set(epoch, serverId)
     this.#epochMax = Math.max(this.#epochMax, epoch)
-    if (history.length < this.order.length)
+    if (ledger.length < this.order.length)
       throw new ComplianceViolation(
-        `server ${serverId} leads epoch ${epoch} with only ${history.length} of ${this.order.length} delivered transactions`,
+        `server ${serverId} leads epoch ${epoch} with only ${ledger.length} of ${this.order.length} delivered transactions`,
       )
-    history.forEach((proposal, position) => this.has(serverId, position, transactionOf(proposal)))
+    ledger.forEach((proposal, position) => this.has(serverId, position, transactionOf(proposal)))
   }
 
-  learningStarted(serverId: number, history: readonly Proposal[]): void {
-    if (history.length > this.order.length)
+  learningStarted(serverId: number, ledger: readonly Proposal[]): void {
+    if (ledger.length > this.order.length)
       throw new ComplianceViolation(
-        `server ${serverId} starts following with ${history.length} transactions, but ${this.order.length} were delivered`,
+        `server ${serverId} starts following with ${ledger.length} transactions, but ${this.order.length} were delivered`,
       )
-    history.forEach((proposal, position) => this.has(serverId, position, transactionOf(proposal)))
+    ledger.forEach((proposal, position) => this.has(serverId, position, transactionOf(proposal)))
   }
 
   /** A server has a transaction at a position, as delivered. */

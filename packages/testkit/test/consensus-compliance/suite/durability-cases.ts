@@ -96,7 +96,7 @@ function losePower(ensemble: ObservedEnsemble): void {
   }
 }
 
-/** Restarts all servers from their disks, and compares their histories with what was delivered before. */
+/** Restarts all servers from their disks, and compares their ledgers with what was delivered before. */
 function reuseMemory(ensemble: ObservedEnsemble): void {
   ensemble.startAll()
   let last = ''

@@ -56,7 +56,7 @@ export interface EngineEnsemble {
    * Returns copies of all transactions that the server has applied, in order: recovered, received
    * from a leader, or delivered.
    */
-  history(serverId: number): readonly Proposal[]
+  ledger(serverId: number): readonly Proposal[]
   /** Whether the transaction would survive a crash of the server now. */
   isDurable(serverId: number, zxid: Zxid): boolean
 }

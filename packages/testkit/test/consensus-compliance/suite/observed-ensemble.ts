@@ -30,8 +30,8 @@ export class ObservedEnsemble {
       agreement: this.agreement,
       syncsAnsweredAt: new Map<string, number>(),
       // An engine may log no-ops of its own, which it applies but never delivers.
-      historyOf: (serverId: number) =>
-        this.#ensemble.history(serverId).filter(({ bytes }) => !isNoOp(bytes)),
+      ledgerOf: (serverId: number) =>
+        this.#ensemble.ledger(serverId).filter(({ bytes }) => !isNoOp(bytes)),
       failed: (violation: Error) => {
         this.#violation ??= violation
       },

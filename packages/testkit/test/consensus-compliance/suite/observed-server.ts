@@ -30,7 +30,7 @@ interface Submission {
 /** What the servers of one run share. */
 export interface ObservationParts {
   readonly agreement: Agreement
-  historyOf(serverId: number): readonly Proposal[]
+  ledgerOf(serverId: number): readonly Proposal[]
   /** Records a violation. The run ends after this event. */
   failed(violation: Error): void
   /** How much a leader had delivered when it answered a sync, by epoch, learner and cxid. */
@@ -152,9 +152,9 @@ export class ObservedServer implements EngineHost {
     this.#undelivered = []
     this.forwardedBy.clear()
     this.#recordingViolations(() => {
-      const history = this.#parts.historyOf(this.id)
-      this.#parts.agreement.leadingStarted(this.id, term.epoch, history)
-      this.position = history.length
+      const ledger = this.#parts.ledgerOf(this.id)
+      this.#parts.agreement.leadingStarted(this.id, term.epoch, ledger)
+      this.position = ledger.length
     })
     return {
       deliver: (proposal) => this.#during(term, () => this.#delivered(proposal, true)),
@@ -177,9 +177,9 @@ export class ObservedServer implements EngineHost {
     this.syncsAnswered = 0
     this.#syncCxids = []
     this.#recordingViolations(() => {
-      const history = this.#parts.historyOf(this.id)
-      this.#parts.agreement.learningStarted(this.id, history)
-      this.position = history.length
+      const ledger = this.#parts.ledgerOf(this.id)
+      this.#parts.agreement.learningStarted(this.id, ledger)
+      this.position = ledger.length
     })
     return {
       deliver: (proposal) => this.#during(term, () => this.#delivered(proposal, false)),

@@ -1,7 +1,7 @@
 /**
  * Turns the stream of file-stream.ts into a new store beside the current one.
  *
- * 1. Nothing of this server's history is touched, so every failure, even of the disk, only ends the transfer.
+ * 1. Nothing of this server's ledger is touched, so every failure, even of the disk, only ends the transfer.
  * 2. The new store is handed over only after every block of it has passed its checksum. The stream's own checksums do not show damage
  *    that the files already had on the sender's disk.
  */

@@ -17,7 +17,7 @@ import {
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { storedFormatVersion } from '@quorate/tree/stored/format/tree-record'
 import type { ExportedFiles } from '@quorate/tree/stored/ports/key-value-store'
-import type { DiskHistoryOptions } from '../../disk-history-options.ts'
+import type { DiskLedgerOptions } from '../../disk-ledger-options.ts'
 import type { StoreFlusher } from '../store-flusher.ts'
 import { FileImage } from './file-image.ts'
 import { FileSpool } from './file-spool.ts'
@@ -31,12 +31,12 @@ export interface FileTransferHost {
 export class FileTransfers {
   /** Whether this server asks its peers for files. */
   isAccepting = true
-  readonly #options: DiskHistoryOptions & StoreLocation
+  readonly #options: DiskLedgerOptions & StoreLocation
   readonly #host: FileTransferHost
   readonly #format: string
   #imageCount = 0
 
-  constructor(options: DiskHistoryOptions & StoreLocation, host: FileTransferHost) {
+  constructor(options: DiskLedgerOptions & StoreLocation, host: FileTransferHost) {
     this.#options = options
     this.#host = host
     this.#format = `${options.store.directory.fileFormat}, store version ${storedFormatVersion}`
