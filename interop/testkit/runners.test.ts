@@ -100,6 +100,9 @@ describe('the test kit in a project of its own', () => {
         cpSync(join(repositoryRoot, file), join(project, 'node_modules/quorate', file), {
           recursive: true,
         })
+      // The test kit's tarball bundles some libraries that this package imports.
+      const libraries = join(project, 'node_modules/quorate/node_modules')
+      symlinkSync(join(repositoryRoot, 'node_modules'), libraries)
       const alias = {
         '@quorate/client/recipes': 'quorate/recipes',
         '@quorate/client': 'quorate/client',
