@@ -93,8 +93,8 @@ const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|parti
 const engines = ['standalone', 'zab', 'raft', 'paxos']
 const apiClient = '^packages/admin/src/v1/client/'
 const server = '^packages/server/src'
-// The server, the entry point of its threads, and the facade for the admin server.
-const serverRoots = `${server}/(server|server-operations|partitions/group-worker)\\.ts`
+// The server, the entry point of its threads, and the description of a running server.
+const serverRoots = `${server}/(server|lifecycle/running-server|partitions/group-worker)\\.ts`
 
 module.exports = {
   forbidden: [
@@ -136,7 +136,7 @@ module.exports = {
       },
     },
     {
-      name: 'core-and-features-do-not-use-the-facade',
+      name: 'core-and-features-do-not-use-the-server',
       severity: 'error',
       // The others start a `Server`, or describe a running one.
       from: { path: server, pathNot: [serverRoots, `${server}/(lifecycle|join)/`] },

@@ -16,7 +16,7 @@ function inEachPackage(file: string): readonly string[] {
 
 /** What puts a server together. */
 const assembly = [
-  source('server', 'core features/index.ts server-operations.ts server.ts'),
+  source('server', 'core features/index.ts server.ts'),
   source('server', 'machine.ts network/addresses.ts replica-driver.ts'),
 ]
 const consensus = [

@@ -54,7 +54,7 @@ function demandEncryption({ inject }: FaultyStore, method: string, keyId?: strin
 /** Takes a backup of one node, and stops the server. */
 async function backUp(t: TestContext, url: string): Promise<void> {
   const { server, port } = await startStandalone(t, `quorate.backup.dir=${url}`)
-  const backups = server.operations.backups!
+  const backups = server.parts.views.backups.schedule!
   await using zk = new ZooKeeper(`127.0.0.1:${port}`)
   await until(() => backups.status.last !== undefined || backups.status.problem !== undefined)
   assert.equal(backups.status.problem, undefined)

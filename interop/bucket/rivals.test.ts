@@ -15,7 +15,7 @@ test('two active members that keep one backup lose no write', options, async (t)
   const { url, inject, names } = await faultyStore(t)
   const settings = `quorate.backup.dir=${url}\nquorate.backup.retainCount=1\nquorate.backup.interval=15s`
   const { ensemble } = await startEnsemble(t, settings, ['participant', 'participant'])
-  const members = ensemble.ids.map((id) => ensemble.server(id).operations!.backups!)
+  const members = ensemble.ids.map((id) => ensemble.server(id).parts!.views.backups.schedule!)
   const archived = (nowMs = Date.now()) =>
     until(() => members.every(({ status }) => status.archivedUntilMs! > nowMs))
   await archived()

@@ -16,7 +16,7 @@ const options = { timeout: 120_000 }
 async function start(t: TestContext, url: string, dataDir = temporaryDirectory()) {
   const lines = `quorate.backup.dir=${url}/\nquorate.backup.retainCount=2\nquorate.backup.interval=30s`
   const started = await startStandalone(t, lines, { dataDir })
-  const backups = started.server.operations.backups!
+  const backups = started.server.parts.views.backups.schedule!
   const write = async (count = 1, bytes = 1): Promise<void> => {
     await using zk = new ZooKeeper(`127.0.0.1:${started.port}`)
     for (let i = 0; i < count; i++) await zk.create('/n-', 'x'.repeat(bytes), { sequential: true })

@@ -4,9 +4,9 @@ import type { AdminConfig } from '@quorate/config/admin/admin-config'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { EffectiveSetting } from '@quorate/config/settings/settings'
 import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
+import type { ServerParts } from '@quorate/server/features/index'
 import type { RunningServer } from '@quorate/server/lifecycle/running-server'
 import type { LogSink } from '@quorate/server/logging/server-log'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import type { ConfigReloader } from '@quorate/server/lifecycle/config-reloader'
 import type {
   FastifyBaseLogger,
@@ -37,9 +37,9 @@ export interface AdminContext {
   /** Undefined while the server loads its data. */
   server(): RunningServer | undefined
   /** Do not keep the result: a server is rebuilt when its disk fills up. */
-  operations(): ServerOperations | undefined
+  parts(): ServerParts | undefined
   /** @throws HttpError 503 while the server loads its data */
-  requireOperations(): ServerOperations
+  requireParts(): ServerParts
   /** The digest identity of the superuser. A server that creates or joins an ensemble has none until it has started. */
   superDigest(): string | undefined
   /** When the certificate of the admin port expires. Undefined without HTTPS. */

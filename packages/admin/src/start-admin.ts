@@ -67,10 +67,10 @@ export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
     closing: closing.signal,
     eventLoopDelays: () => (delays ??= measureEventLoopDelays(closing.signal)),
     server: () => server,
-    operations: () => server?.operations,
-    requireOperations: () => server?.operations ?? throwStarting(),
+    parts: () => server?.parts,
+    requireParts: () => server?.parts ?? throwStarting(),
     superDigest: () =>
-      (options.reloader?.secrets?.administrator ?? server?.operations)?.superDigest ?? superDigest,
+      (options.reloader?.secrets?.administrator ?? server?.parts?.core)?.superDigest ?? superDigest,
   }
   const listeners: LazyListener[] = []
   const stop = async (): Promise<void> => {

@@ -21,8 +21,8 @@ test('a backup starts again, at most twice, if a group loses its image', async (
   await log.until('BACKUP_SAVED')
   await create(server, '/t', '/t/a')
   await placed(server, ['/t/a'])
-  const operations = server.operations!
-  const { groups } = operations.partitions!.node
+  const parts = server.parts!
+  const { groups } = parts.core.partitions!.node
   const call = groups.call.bind(groups)
   let lossesLeft = 0
   // The end of a term closes the image in the same way.
@@ -33,7 +33,7 @@ test('a backup starts again, at most twice, if a group loses its image', async (
       )
     else call(group, name, args, done)
   }
-  const context = { config, closing: t.signal, requireOperations: () => operations } as AdminContext
+  const context = { config, closing: t.signal, requireParts: () => parts } as AdminContext
 
   lossesLeft = 3
   await assert.rejects(writePartitionedSnapshot(context), /Cannot write the snapshot: group 1/)
@@ -44,6 +44,6 @@ test('a backup starts again, at most twice, if a group loses its image', async (
     [basename(path)],
   )
   lossesLeft = 2
-  await operations.backups!.takeNow()
+  await parts.views.backups.schedule!.takeNow()
   assert.ok(lossesLeft < 0)
 })

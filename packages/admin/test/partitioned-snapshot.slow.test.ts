@@ -23,11 +23,11 @@ for (const engine of consensusEngines)
     await untilGroupsServe(server, 1)
     await create(server, '/t', '/t/a')
     await placed(server, ['/t/a'])
-    const host = server.operations!.partitions as PartitionHost
+    const host = server.parts!.core.partitions as PartitionHost
     const context = {
       config: ensemble.config(1),
       closing: t.signal,
-      requireOperations: () => server.operations,
+      requireParts: () => server.parts,
     } as AdminContext
 
     const startTransfer = () =>

@@ -5,7 +5,7 @@
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { ServerCore } from './core/server-core.ts'
 import { Ticker } from './event-loop/timers.ts'
-import { assemble } from './features/index.ts'
+import { assemble, type ServerParts } from './features/index.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import type { ConfigReloader } from './lifecycle/config-reloader.ts'
 import type { RunningServer } from './lifecycle/running-server.ts'
@@ -16,14 +16,13 @@ import { openSecurity } from './lifecycle/server-security.ts'
 import { thisMachine } from './machine.ts'
 import { withinBudget } from './memory/memory-budget.ts'
 import { limitConnections } from './network/descriptor-shares.ts'
-import { operationsOf, type ServerOperations } from './server-operations.ts'
 import { claimDirectory } from './storage/engine-check.ts'
 import { inheritFiles, openDirectories, withAbsolutePaths } from './storage/open-directories.ts'
 
 export class Server implements RunningServer {
   /** Resolves with the error if the server stops because of a failure. */
   readonly failure: Promise<ServerError>
-  readonly operations: ServerOperations
+  readonly parts: ServerParts
   readonly #core: ServerCore
   /** Runs when the files no longer change. It closes the credentials and releases the lock, unless they are the caller's. */
   readonly #release: () => void
@@ -55,9 +54,9 @@ export class Server implements RunningServer {
       }
       const { superDigest } = security.administrator ?? config
       const own = { ...options, security, config: { ...config, superDigest } }
-      const { core, views } = await assemble(own)
-      server = new Server(core, operationsOf(core, views), () => {
-        options.copyLacked?.(core.files.space.tally.takeCopyLack())
+      const parts = await assemble(own)
+      server = new Server(parts, () => {
+        options.copyLacked?.(parts.core.files.space.tally.takeCopyLack())
         release()
       })
       await server.#open(options.reloader)
@@ -70,10 +69,11 @@ export class Server implements RunningServer {
     }
   }
 
-  private constructor(core: ServerCore, operations: ServerOperations, release: () => void) {
+  private constructor(parts: ServerParts, release: () => void) {
+    const { core } = parts
     this.#core = core
     this.#release = release
-    this.operations = operations
+    this.parts = parts
     this.failure = core.failure
     core.failed = () => void this.stop()
   }

@@ -245,7 +245,7 @@ describe('Server', () => {
     assert.equal((await (await RawSession.open(first.port)).create('/a', 'retained')).err, 0)
     await first.server.stop()
     const figures = ({ server }: typeof first): Map<string, string> =>
-      new Map(server.operations.inspection.metrics())
+      new Map(server.parts.core.inspection.metrics())
     const second = await start(t, 'changes')
     assert.ok(Number(figures(second).get('quorate_history_disk_bytes')) > 0)
     await second.server.stop()

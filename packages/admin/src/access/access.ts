@@ -84,7 +84,7 @@ function requireLoginIfExposed(
     throw new HttpError(401, 'AUTHENTICATION_REQUIRED', message)
   }
   // A server that is still loading does not know the stored users.
-  context.requireOperations()
+  context.requireParts()
   const message = `The password is wrong, or the user is neither the administrator nor a stored user. ${advice}`
   throw new HttpError(401, 'AUTHENTICATION_FAILED', message)
 }

@@ -66,12 +66,12 @@ export function grantsOf(context: AdminContext, user: Credentials): Omit<Grant, 
 
 /** Undefined while the server loads its data, when no route has any to show. */
 function policyOf(context: AdminContext): AccessPolicy | undefined {
-  return context.operations()?.inspection.access.policy
+  return context.parts()?.core.inspection.access.policy
 }
 
 /** Whether the server has stored rules, but has not served since it started, so that they may be long out of date. */
 function awaitsRules(context: AdminContext): boolean {
-  const replica = context.operations()?.inspection.replica
+  const replica = context.parts()?.core.inspection.replica
   if (replica === undefined || replica.inspection.access.isKnown) return false
   const path = Buffer.from(accessPath)
   return replica.tree.znodes.find(path, 0, path.length) !== absent

@@ -37,7 +37,7 @@ export class HttpLogins {
       throw new HttpError(429, 'TOO_MANY_LOGINS', message, { retryAfterSeconds: 1 })
     }
     const { log } = this.#context
-    const { inspection, audit } = this.#context.operations() ?? {}
+    const { inspection, security } = this.#context.parts()?.core ?? {}
     const access = inspection?.access
     const { throttle = this.#earlyThrottle, policy = noPolicy } = access ?? {}
     const checked = digestAttempt(id, policy, this.#context.superDigest(), Date.now())
@@ -58,7 +58,10 @@ export class HttpLogins {
     }
     this.#lastIdBySocket.set(socket, id)
     if (checked?.isWrong !== true) return
-    access?.loginFailed({ scheme: 'http', ip: address, name: checked.name }, audit)
+    access?.loginFailed(
+      { scheme: 'http', ip: address, name: checked.name },
+      security?.audit?.record,
+    )
     const message = `An HTTP request from ${address} has a wrong password for ${JSON.stringify(checked.name)}.`
     log.write({ level: 'warn', code: 'AUTH_FAILED', message })
   }

@@ -42,7 +42,7 @@ const messageLengthMax = 2_000
 
 export async function createApp(context: AdminContext): Promise<LoadedApp> {
   const unread = new UnreadReplies(() => {
-    const pressure = context.operations()?.memory?.pressure
+    const pressure = context.parts()?.views.memory.pressure
     const { httpBytes } = pressure?.budget ?? memoryBudgetOf(context.config)
     // The whole share would not fit into the headroom of a full server.
     return pressure?.isFull === true ? httpBytes / 8 : httpBytes

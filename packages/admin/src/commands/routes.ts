@@ -59,7 +59,7 @@ async function answer(
       void reply.header('allow', 'GET, HEAD')
       throw new HttpError(405, 'METHOD_NOT_ALLOWED', `The command ${name} requires GET.`)
     }
-    const server = context.operations()?.inspection
+    const server = context.parts()?.core.inspection
     if (server === undefined || !(server.isServing || command.runsWithoutQuorum))
       return sendCommand(reply, name, { error: notServingError })
     if (command.changesState) requireWritable(request)

@@ -44,9 +44,9 @@ function shed(request: FastifyRequest, reply: FastifyReply, context: AdminContex
   }
   requireWritable(request)
   const percentage = percentageOf(request.body)
-  const operations = context.operations()
-  if (!operations?.inspection.isServing) return sendCommand(reply, name, { error: notServingError })
-  const count = operations.shedding.shedPercentage(percentage)
+  const parts = context.parts()
+  if (!parts?.core.inspection.isServing) return sendCommand(reply, name, { error: notServingError })
+  const count = parts.core.shedding.shedPercentage(percentage)
   context.log.write({
     level: 'info',
     code: 'CONNECTIONS_SHED',

@@ -100,7 +100,7 @@ function answerProbe(
   if (method !== 'GET' && method !== 'HEAD') return false
   const [path] = url.split('?', 1)
   if (path === '/livez') {
-    context.server()?.operations?.livenessProbed?.()
+    context.parts()?.core.syncPolicy.livenessProbed()
     sendJson(response, 200, { live: true })
   } else if (path === '/readyz') {
     const reason = whyNotReady(context)
@@ -112,7 +112,7 @@ function answerProbe(
 }
 
 function messageOf(reason: keyof typeof messagesByReason, context: AdminContext): string {
-  const problems = context.server()?.operations?.inspection.health.dataProblems
+  const problems = context.server()?.parts?.core.inspection.health.dataProblems
   const diverged = reason === 'DIVERGED' && problems?.find(({ state }) => state === 'diverged')
   return diverged ? describeDataProblem(diverged) : messagesByReason[reason]
 }
@@ -120,7 +120,7 @@ function messageOf(reason: keyof typeof messagesByReason, context: AdminContext)
 function whyNotReady(context: AdminContext): keyof typeof messagesByReason | undefined {
   const server = context.server()
   if (server === undefined) return 'STARTING'
-  if (server.operations !== undefined) return server.operations.inspection.health.notReady
+  if (server.parts !== undefined) return server.parts.core.inspection.health.notReady
   if (server.mode === 'read-only') return 'READ_ONLY'
   return server.mode === undefined ? 'NOT_SERVING' : undefined
 }

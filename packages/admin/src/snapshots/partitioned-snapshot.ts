@@ -12,7 +12,7 @@ import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
 
 export function isPartitioned(context: AdminContext): boolean {
-  return context.requireOperations().partitions !== undefined
+  return context.requireParts().core.partitions !== undefined
 }
 
 /**
@@ -22,7 +22,7 @@ export function isPartitioned(context: AdminContext): boolean {
 export async function writePartitionedSnapshot(
   context: AdminContext,
 ): Promise<{ readonly zxid: Zxid; readonly path: string }> {
-  const { disk } = context.requireOperations().snapshots
+  const { disk } = context.requireParts().core.snapshots
   const place = {
     disk,
     dataDir: context.config.dataDir,
@@ -62,7 +62,7 @@ export async function stopWrites(context: AdminContext, isStopped: boolean): Pro
 }
 
 function backupPartsOf(context: AdminContext): BackupParts {
-  const { partitions } = context.requireOperations()
+  const { partitions } = context.requireParts().core
   if (partitions === undefined)
     throw refusal(
       'NOT_PARTITIONED',

@@ -43,7 +43,7 @@ interface Download extends Description {
 export async function writeSnapshot(
   context: AdminContext,
 ): Promise<Description & { readonly path: string }> {
-  const { snapshots } = context.requireOperations()
+  const { snapshots } = context.requireParts().core
   const outcome = await snapshots.take()
   if (outcome.type === 'unavailable') throw unavailable()
   if (outcome.type === 'failed')
@@ -56,7 +56,7 @@ export async function writeSnapshot(
  * @throws HttpError
  */
 export async function openDownload(context: AdminContext): Promise<Download> {
-  const obstacle = await context.requireOperations().snapshots.findObstacle()
+  const obstacle = await context.requireParts().core.snapshots.findObstacle()
   if (obstacle !== undefined)
     throw refusal('SNAPSHOT_NOT_WRITTEN', `This server cannot take a snapshot: ${obstacle}.`)
   try {
@@ -92,13 +92,13 @@ export function sendDownload(
 }
 
 async function fromFile(context: AdminContext): Promise<Download> {
-  const { disk } = context.requireOperations().snapshots
+  const { disk } = context.requireParts().core.snapshots
   const snapshot = await writeSnapshot(context)
   return { ...snapshot, stream: fileStream(await openReadable(disk, snapshot.path)) }
 }
 
 async function fromMergedFile(context: AdminContext): Promise<Download> {
-  const { disk } = context.requireOperations().snapshots
+  const { disk } = context.requireParts().core.snapshots
   const { zxid, path } = await writePartitionedSnapshot(context)
   try {
     const bytes = await callInBackground(disk, ['size', path])
@@ -114,7 +114,7 @@ async function fromMemory(context: AdminContext): Promise<Download> {
     const image = await openPartitionedImage(context)
     return { zxid: image.zxid, stream: snapshotStream(image, { cut: image.cutSection }) }
   }
-  const image = await context.requireOperations().snapshots.openImage()
+  const image = await context.requireParts().core.snapshots.openImage()
   if (image === undefined) throw unavailable()
   const writesDigest = context.config.digestEnabled
   return { zxid: image.zxid, stream: snapshotStream(image, { writesDigest }) }

@@ -50,14 +50,14 @@ export async function restoreUpload(
   const directory = versionDirectory(context.config.dataDir)
   const upload = `${directory}/${uploadName}`
   const staged = `${directory}/${stagedName}`
-  const { disk } = context.requireOperations().snapshots
+  const { disk } = context.requireParts().core.snapshots
   let scratch: ScratchStore | undefined
   try {
     body.socket.setTimeout(stalledMsMax)
     await receive(body, disk, upload, await uploadBytesMax(directory))
     body.socket.setTimeout(0)
     scratch = scratchStoreFor(context)
-    const { access } = context.requireOperations().inspection
+    const { access } = context.requireParts().core.inspection
     const { policy } = access
     const latest = latestAccessOf(context)
     const { zxid, warnings } = await stage(context, scratch?.tree, { latest, usesOldAccess })
@@ -128,7 +128,7 @@ function scratchStoreFor({ config }: AdminContext): ScratchStore | undefined {
 
 /** Undefined if the server has no rules, or cannot read them. */
 function latestAccessOf(context: AdminContext): LatestAccess | undefined {
-  const { inspection, snapshots } = context.requireOperations()
+  const { inspection, snapshots } = context.requireParts().core
   const { policy } = inspection.access
   if (policy.zxid === 0 || policy.rules === unreadableRules) return undefined
   return { rules: policy.rules, zxid: snapshots.lastZxid, origin: 'the replaced state' }
@@ -140,7 +140,7 @@ async function stage(
   choice: { readonly latest: LatestAccess | undefined; readonly usesOldAccess: boolean },
 ): Promise<Restored> {
   const directory = versionDirectory(context.config.dataDir)
-  const { disk } = context.requireOperations().snapshots
+  const { disk } = context.requireParts().core.snapshots
   const load = BackupState.load(
     {
       disk,
@@ -155,7 +155,7 @@ async function stage(
       'UPLOAD_UNUSABLE',
       'The snapshot has TTL nodes, which this server would delete. Set extendedTypesEnabled=true.',
     )
-  const highestZxid = Math.max(state.tree.lastZxid, context.requireOperations().snapshots.lastZxid)
+  const highestZxid = Math.max(state.tree.lastZxid, context.requireParts().core.snapshots.lastZxid)
   const { kept, warnings } = restoredAccess(state.tree, { ...choice, option: 'oldAccess=true' })
   const epoch = epochOf(highestZxid) + restoreEpochMargin
   await runSettling(state.enterEpochInSteps(epoch, kept), scratch)

@@ -13,7 +13,7 @@ const accessCheckMs = 500
 
 /** @throws HttpError BUSY if the server has no memory for another stream */
 export function checkStreamMemory(app: AdminApp, context: AdminContext): void {
-  const pressure = context.operations()?.memory?.pressure
+  const pressure = context.parts()?.views.memory.pressure
   if (pressure?.isFull !== true && !app.unreadReplies.isCrowded) return
   pressure?.refused()
   throw treeError(

@@ -20,7 +20,7 @@ export function guardedServer(settings: Settings = {}) {
     config,
     admin: config.admin,
     superDigest: () => config.superDigest,
-    operations: () => undefined,
+    parts: () => undefined,
     log: { write() {} },
   } as unknown as AdminContext
   const app = fastify()

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ServerParts } from '@quorate/server/features/index'
 import { EnsembleLoad } from '../../src/v1/ensemble/ensemble-load.ts'
 import { endSession } from '../../src/v1/sessions/end-session.ts'
 import { connectionsAfter } from '../../src/v1/sessions/session-connections.ts'
@@ -23,31 +23,29 @@ function sample(time: number, writesPerSecond: number) {
 }
 
 /** Server 1 of three, whose leader is server 3. */
-function operationsWith(
-  answers: Readonly<Record<number, unknown>>,
-  role = 'follower',
-): ServerOperations {
-  return {
-    inspection: {
-      serverId: 1,
-      membership: { memberById: new Map([1, 2, 3].map((each) => [each, { id: each }])) },
-      replica: { tree: { timeoutMsBySession: new Map([[id, 1_000]]) } },
-    },
-    diagnosis: {
+function partsWith(answers: Readonly<Record<number, unknown>>, role = 'follower'): ServerParts {
+  const inspection = {
+    serverId: 1,
+    membership: { memberById: new Map([1, 2, 3].map((each) => [each, { id: each }])) },
+    replica: { tree: { timeoutMsBySession: new Map([[id, 1_000]]) } },
+  }
+  const diagnosis = {
+    records: {
       events: { leadership: { leaderId: 3 } },
       knownRoles: () => new Map(),
       roles: { roleOf: () => role },
     },
-    loadHistory: { since: () => [sample(Date.now() - 1, 1)] },
+    loadSamples: { since: () => [sample(Date.now() - 1, 1)] },
     members: { ask: (serverId: number) => Promise.resolve(answers[serverId]) },
-  } as unknown as ServerOperations
+  }
+  return { core: { inspection }, views: { diagnosis } } as unknown as ServerParts
 }
 
 it('adds up a member whose clock differs, and names one that does not report its load', async (t) => {
   t.mock.method(Date, 'now', () => 1_000_000)
   const load = { nowMs: 5_000, samples: [sample(3_500, 100), sample(4_010, 60), sample(4_990, 20)] }
   const { samples, members } = await new EnsembleLoad().since(
-    operationsWith({ 2: load, 3: 'unsupported' }),
+    partsWith({ 2: load, 3: 'unsupported' }),
   )
   assert.deepEqual(samples, [
     { ...sample(999_999, 41), latencyP99Ms: 60, connections: 2, watches: 4 },
@@ -69,14 +67,14 @@ it('says why a leader does not end a session', async () => {
     ['unreachable', 'NO_LEADER'],
     [absent, 'NO_LEADER'],
   ])
-    await assert.rejects(endSession(operationsWith({ 1: absent, 2: absent, 3: answer }), id, 1), {
+    await assert.rejects(endSession(partsWith({ 1: absent, 2: absent, 3: answer }), id, 1), {
       code,
     })
 })
 
 it('leaves out a member whose answer is malformed or too long', async () => {
   const period = { serverId: 2, role: 'leader', fromMs: 0 }
-  const operations = operationsWith({
+  const parts = partsWith({
     1: { sessions: [], localCount: 0 },
     2: {},
     3: {
@@ -86,14 +84,14 @@ it('leaves out a member whose answer is malformed or too long', async () => {
       periods: Array.from({ length: 2_049 }, () => period),
     },
   })
-  const { members } = await new EnsembleLoad().since(operations)
+  const { members } = await new EnsembleLoad().since(parts)
   assert.deepEqual(
     members!.map(({ problem }) => problem),
     [null, 'unsupported', 'unsupported'],
   )
-  assert.deepEqual((await connectionsAfter(operations, 0n, 1)).unaskedServerIds, [2, 3])
+  assert.deepEqual((await connectionsAfter(parts, 0n, 1)).unaskedServerIds, [2, 3])
   const roles = new MemberRoles()
-  await roles.refresh(operations)
+  await roles.refresh(parts)
   assert.deepEqual(roles.complete([], Infinity), [])
 })
 
@@ -106,7 +104,7 @@ it('ends a local session on a member that counts as unreachable, but answers', a
     },
     3: { isEnding: false },
   }
-  await endSession(operationsWith(answers, 'unreachable'), 8n as SessionId, 1)
+  await endSession(partsWith(answers, 'unreachable'), 8n as SessionId, 1)
   assert.equal(askedCount, 2)
 })
 
@@ -118,7 +116,7 @@ it('corrects the times of a record whose first answer was delayed', async (t) =>
   const starts: number[] = []
   for (const delayMs of [400, 10, 300, 0]) {
     nowMs += 1_000
-    await roles.refresh(operationsWith({ 2: { nowMs: nowMs - delayMs, periods }, 3: 'silent' }))
+    await roles.refresh(partsWith({ 2: { nowMs: nowMs - delayMs, periods }, 3: 'silent' }))
     starts.push(roles.complete([], nowMs)[0].fromMs)
   }
   assert.deepEqual(starts, [500, 110, 110, 110])

@@ -116,7 +116,7 @@ async function serve(
     return error.exitCode
   }
   // A server that could not start on a full disk has no port yet, and has logged DISK_FULL.
-  if (running.server.operations !== undefined) reportServing(running.server, config, log)
+  if (running.server.parts !== undefined) reportServing(running.server, config, log)
   void notifyReady(log)
   setTimeout(() => log.open(), logOpensAfterMs)
   const code = await untilStopped(running, asked, log)
@@ -247,7 +247,7 @@ async function untilStopped(
   if (typeof ended === 'string') {
     log.write({ level: 'info', code: 'SERVER_STOPPING', message: `Received ${ended}. Stopping.` })
     // The admin server keeps running meanwhile, so that /readyz reports the drain.
-    const drained = server.operations?.maintenance.drainForStop()
+    const drained = server.parts?.views.maintenance.drainForStop()
     ended = (await Promise.race([server.failure, drained])) ?? ended
   }
   await Promise.all([server.stop(), admin?.stop()])

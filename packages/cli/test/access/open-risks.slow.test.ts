@@ -107,7 +107,7 @@ test('a joined ensemble lacks only encryption', async (t) => {
 })
 
 test('the admin server has the list in any mode, and a standalone server has no peers', async (t) => {
-  const risks = await openRisks((await start(t, '')).server.operations!)
+  const risks = await openRisks((await start(t, '')).server.parts!)
   assert.deepEqual(
     risks.map(({ code }) => code),
     ['LOGINS_PLAINTEXT'],
@@ -209,7 +209,7 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
     await commands(
       'users remove gone; users rotate kept; users roles kept --none; users add new --role r; users revoke x509:CN=a; users restore sasl:back; grants remove kept /old',
     )
-    await server.operations!.backups!.takeNow()
+    await server.parts!.views.backups.schedule!.takeNow()
     await commands('grants add new /n --allow write; grants mode enforce')
     await untilArchived(backups)
     const listed = async (ask: typeof command) => [
@@ -273,7 +273,7 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
       )
     assert.deepEqual(await listed(restored.command), latest)
     if (mode === 'partitions') return
-    const rules = () => restored.server.operations!.inspection.access.policy.rules
+    const rules = () => restored.server.parts!.core.inspection.access.policy.rules
     const before = rules()
     assert.match((await upload(restored.admin, file)).join(), /^keeps .* pass oldAccess=true/)
     assert.deepEqual(rules(), before)

@@ -101,7 +101,7 @@ export class BackedUpServer {
   }
 
   get status(): BackupStatus {
-    return this.#server!.operations!.backups!.status
+    return this.#server!.parts!.views.backups.schedule!.status
   }
 
   get histories(): readonly string[] {
@@ -118,14 +118,14 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
     const server = (this.#server = await startServer({ config, log: this.log }))
     await until(
       () =>
-        server.mode !== undefined && server.operations!.inspection.health?.notReady === undefined,
+        server.mode !== undefined && server.parts!.core.inspection.health?.notReady === undefined,
       wait,
     )
   }
 
   /** Unless it `archives`, the last writes may be missing from the backups, as after a crash. */
   async stop({ archives = false } = {}): Promise<void> {
-    if (archives) await this.#server?.operations!.maintenance.drainForStop()
+    if (archives) await this.#server?.parts!.views.maintenance.drainForStop()
     await this.#server?.stop()
     this.#server = undefined
     await Promise.allSettled(this.#calls.splice(0))
@@ -150,7 +150,7 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
   async checkpointed(zk: ZooKeeper): Promise<void> {
     const path = this.#paths.at(-1)!
     const { czxid } = (await zk.exists(path))!
-    const { placement } = this.#server!.operations!.partitions!.node
+    const { placement } = this.#server!.parts!.core.partitions!.node
     const group = placement.units.get(dirname(path))?.group ?? 0
     await until(() => (placement.checkpoints.at(-1)?.positions[group] ?? 0) >= czxid, wait)
   }
@@ -168,7 +168,7 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
   }
 
   async backUp(): Promise<StoredBackup> {
-    await this.#server!.operations!.backups!.takeNow()
+    await this.#server!.parts!.views.backups.schedule!.takeNow()
     const { message } = this.log.lines.findLast(({ code }) => code === 'BACKUP_SAVED')!
     return backupsIn(/backup (\S+),/.exec(message)![1])[0]
   }
@@ -178,7 +178,7 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
     const old = this.#dataFiles(false)
     for (let i = 0; i < 2; i++) {
       await this.write()
-      await this.#server!.operations!.snapshots.take()
+      await this.#server!.parts!.core.snapshots.take()
     }
     // A root group without new writes still needs its last snapshot and log.
     const newest = ['snapshot', 'log'].map((kind) => newestOf(this.#dataFiles(false), kind))

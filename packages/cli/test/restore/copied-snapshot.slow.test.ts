@@ -12,7 +12,7 @@ for (const storage of ['memory', 'rocksdb'])
   test(`a copied snapshot is served after "quorate accept-loss" (${storage})`, async (t) => {
     const source = await startStandalone(t)
     await (await RawSession.open(source.port)).create('/kept', 'value')
-    await source.server.operations.snapshots.take()
+    await source.server.parts.core.snapshots.take()
     await source.server.stop()
     const dataDir = temporaryDirectory()
     for (const path of globSync(`${source.dataDir}/version-2/snapshot.*`))

@@ -23,7 +23,7 @@ test(
       await zk.create('/schemas')
       await Promise.all(paths.map((path) => zk.create(path, valueOf(path))))
     }
-    await earlier.server.operations.snapshots.take()
+    await earlier.server.parts.core.snapshots.take()
     await earlier.server.stop()
 
     const { dataDir } = earlier

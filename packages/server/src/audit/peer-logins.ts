@@ -4,7 +4,7 @@ import type { AuditLog } from './audit-log.ts'
 
 interface LoginRecords {
   readonly inspection: { readonly access: Readonly<AccessState> }
-  readonly audit?: AuditLog['record'] | undefined
+  readonly security: { readonly audit?: Pick<AuditLog, 'record'> | undefined }
 }
 
 /** @param server undefined until the server has started */
@@ -13,5 +13,5 @@ export function recordFailedLogin(
   scheme: 'peer' | 'join',
   ip: string,
 ): void {
-  server?.inspection.access.loginFailed({ scheme, ip }, server.audit)
+  server?.inspection.access.loginFailed({ scheme, ip }, server.security.audit?.record)
 }

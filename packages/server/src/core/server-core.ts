@@ -123,6 +123,11 @@ export class ServerCore {
     this.metrics = new ServerMetrics(this.driver.replica, this.inspection, security, latencies)
   }
 
+  /** The digest identity of the superuser, who may come from a password file instead of the configuration. Never log it. */
+  get superDigest(): string | undefined {
+    return (this.security.administrator ?? this.config).superDigest
+  }
+
   /** Undefined unless the server is partitioned. */
   get partitions(): PartitionHost | undefined {
     return this.#partitions
@@ -193,10 +198,7 @@ export class ServerCore {
       driver: () => this.driver,
       partitions: () => this.#partitions?.node,
       answer: (question) => this.features.answer(question),
-      loginFailed: (ip) => {
-        const audit = this.security.audit?.record
-        recordFailedLogin({ inspection: this.inspection, audit }, 'peer', ip)
-      },
+      loginFailed: (ip) => recordFailedLogin(this, 'peer', ip),
     })
   }
 

@@ -25,6 +25,12 @@ export interface FeatureViews {
   readonly autopilot: AutopilotView
 }
 
+/** A built server. The admin server reads both parts directly. */
+export interface ServerParts {
+  readonly core: ServerCore
+  readonly views: FeatureViews
+}
+
 export const featureMetrics: MetricSet<FeatureViews> = metricSet([
   memoryMetrics.from(({ memory }) => memory),
   backupMetrics.from(({ backups }) => backups.schedule?.status),
@@ -34,7 +40,7 @@ export const featureMetrics: MetricSet<FeatureViews> = metricSet([
 /** Builds a server's core and features. Nothing is open or running when this resolves. */
 export async function assemble(
   options: Omit<CoreOptions, 'tracer' | 'openGroupFeatures'>,
-): Promise<{ readonly core: ServerCore; readonly views: FeatureViews }> {
+): Promise<ServerParts> {
   // The request path calls the tracer directly, so this feature is built before the core.
   const tracing = await tracingFeature(options)
   const core = await ServerCore.create({ ...options, tracer: tracing.view, openGroupFeatures })

@@ -94,7 +94,7 @@ export class ServerJoin {
     this.acceptJoin = endpoint.acceptor(
       (request) => this.#service!.answer(request),
       this.#limitedLog,
-      (ip) => recordFailedLogin(this.server?.operations, 'join', ip),
+      (ip) => recordFailedLogin(this.server?.parts?.core, 'join', ip),
     )
   }
 
@@ -219,7 +219,7 @@ export class ServerJoin {
   #newService(ensemble: EnsembleConfig, enrolment: EnrolmentConfig | undefined): MemberService {
     const { serverId, identity, consensus: engine, membershipFiles } = ensemble
     const { caller, addressChoice } = this.#endpoint
-    const operations = () => this.server?.operations
+    const parts = () => this.server?.parts
     const { administrator, sessionKeys } = this.#security
     const formerMembers = enrolment && this.#formerMembersFile(enrolment)
     return new MemberService(
@@ -240,24 +240,24 @@ export class ServerJoin {
       {
         caller,
         peerProof: this.peerProof,
-        agent: () => operations()?.autopilot,
+        agent: () => parts()?.views.autopilot.autopilot,
         membership: () => this.server?.membership ?? membershipFiles.found,
         offerMembership: (membership) => this.server?.offerMembership(membership),
         isServing: () => (this.server?.mode ?? 'read-only') !== 'read-only',
-        enforcesGrants: () => operations()?.inspection.enforcesGrants === true,
+        enforcesGrants: () => parts()?.core.inspection.enforcesGrants === true,
         storeFormerMembers: async (addresses) => await formerMembers?.store(addresses),
         hasSessionsOf: (id) => {
           // Do not reuse an ID that a data group still lists: the group would mistake the new server for its old voter.
-          const groups = operations()?.partitions?.node.placement.groups ?? []
+          const groups = parts()?.core.partitions?.node.placement.groups ?? []
           if (groups.some(({ hosts }) => hosts.includes(id))) return true
-          const sessionIds = operations()?.inspection.sessions().timeoutMsBySessionId.keys() ?? []
+          const sessionIds = parts()?.core.inspection.sessions().timeoutMsBySessionId.keys() ?? []
           return [...sessionIds].some(
             (sessionId) => BigInt.asUintN(64, sessionId) >> 56n === BigInt(id),
           )
         },
         wallMs: () => Date.now(),
-        drain: async () => await operations()?.shedding.drain(),
-        resume: () => operations()?.shedding.resume(),
+        drain: async () => await parts()?.core.shedding.drain(),
+        resume: () => parts()?.core.shedding.resume(),
       },
     )
   }

@@ -17,7 +17,6 @@ import type { Releasable } from '../storage/data-lock.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
 import { type Machine, thisMachine } from '../machine.ts'
-import type { ServerOperations } from '../server-operations.ts'
 import { DamageRestarts } from './damage-restarts.ts'
 import type { RunningServer } from './running-server.ts'
 import type { ServerError } from './server-error.ts'
@@ -172,8 +171,8 @@ export class DiskFullSupervisor implements RunningServer {
     return this.#server.mode
   }
 
-  get operations(): ServerOperations | undefined {
-    return this.#server.operations
+  get parts(): RunningServer['parts'] {
+    return this.#server.parts
   }
 
   async stop(): Promise<void> {
@@ -280,7 +279,7 @@ export class DiskFullSupervisor implements RunningServer {
       this.#checkIntervalMs = checkIntervalMs
       this.#room = undefined
     }
-    const problems = this.#server.operations?.inspection.health.dataProblems ?? []
+    const problems = this.#server.parts?.core.inspection.health.dataProblems ?? []
     const stopped = { config, machine: machineOf(this.#options), log: this.#log, problems }
     for (;;) {
       await this.#server.stop()

@@ -1,6 +1,6 @@
 /** A running server, either standalone or an ensemble member. */
+import type { ServerParts } from '../features/index.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
-import type { ServerOperations } from '../server-operations.ts'
 import type { ServerError } from './server-error.ts'
 
 export interface RunningServer {
@@ -16,10 +16,10 @@ export interface RunningServer {
   /** The role in which it serves clients; undefined while it serves none. */
   readonly mode: ServerMode | undefined
   /** For the admin server. It changes when the server is rebuilt on a full disk. */
-  readonly operations?: ServerOperations | undefined
+  readonly parts?: ServerParts | undefined
   /**
    * Stops accepting connections, finishes the requests in flight, and closes all sockets and files. To hand over the leadership and move
-   * the clients first, as a stop signal does, await `operations.maintenance.drainForStop()` before this call.
+   * the clients first, as a stop signal does, await `parts.views.maintenance.drainForStop()` before this call.
    */
   stop(): Promise<void>
   /**

@@ -59,9 +59,9 @@ const grant = (scheme: string, id: string | null): Acl => ({
 
 it('sums up failed logins from many addresses', limits, async () => {
   const server = await startServer({ config: configOf('flood'), log: new LineLog() })
-  const { inspection, audit } = server.operations!
+  const { inspection, security } = server.parts!.core
   for (let i = 0; i < 1_000; i++)
-    inspection.access.loginFailed({ scheme: 'sasl', ip: `fd00::${i}` }, audit)
+    inspection.access.loginFailed({ scheme: 'sasl', ip: `fd00::${i}` }, security.audit!.record)
   await server.stop()
   const logins = entries('flood').filter((entry) => entry.includes('operation=login'))
   assert.deepEqual(logins.slice(100), ['operation=login | result=failure | count=900'])

@@ -17,9 +17,9 @@ import {
 import { ReplicaPlace } from '../../src/storage/file-check/replica-place.ts'
 
 const healthOf = (ensemble: InProcessEnsemble, id: number) =>
-  ensemble.server(id).operations!.inspection.health
+  ensemble.server(id).parts!.core.inspection.health
 const replicaOf = (ensemble: InProcessEnsemble, id: number) =>
-  ensemble.server(id).operations!.inspection.replica
+  ensemble.server(id).parts!.core.inspection.replica
 
 /** Changes a logged value and its record's checksum, so that only the digest shows it. */
 function falsifyLog(dataDir: string, value: string): void {

@@ -129,7 +129,7 @@ describe('the words of ClickHouse Keeper', { timeout: 60_000, concurrency: true 
     assert.equal(await ensemble.leader(), leader)
 
     const isHealthy = (id: number) => () =>
-      ensemble.server(id).operations!.inspection.health.failureTolerance === 1
+      ensemble.server(id).parts!.core.inspection.health.failureTolerance === 1
     await until(isHealthy(leader))
     assert.equal(await ask(port, 'rqld'), 'Sent leadership request to leader.')
     await moved('rqld')

@@ -72,7 +72,8 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
       await absent.stop()
 
       const successor = await servers.start(2, through(0))
-      const health = () => founder.operations!.autopilot!.status().members.map((m) => m.isHealthy)
+      const health = () =>
+        founder.parts!.views.autopilot.autopilot!.status().members.map((m) => m.isHealthy)
       await until(() => health().join() === 'true,false,true')
       assert.equal((await servers.leave(0)).type, 'removed')
       await founder.removed
@@ -99,7 +100,7 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
       assert.deepEqual([joiner.mode, membersOf(joiner)], ['observer', '1v 2o 7v'])
       await assert.rejects(servers.leave(0), { code: 'LEAVE_UNSAFE' })
       assert.equal((await servers.leave(2, { dryRun: true })).type, 'planned')
-      assert.equal(joiner.operations!.shedding.isDraining, false)
+      assert.equal(joiner.parts!.core.shedding.isDraining, false)
       await servers.leave(2)
       await joiner.removed
       await until(() => voters.every((server) => membersOf(server) === '1v 7v'))
@@ -116,7 +117,7 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
 
     await refuse(secretFile('another secret of some length'), 'JOIN_UNAUTHORIZED', /joinSecretFile/)
     await servers.logs[0].until('JOIN_CALLER_REFUSED')
-    assert.equal(founder.operations!.inspection.access.failedLoginCount, 1)
+    assert.equal(founder.parts!.core.inspection.access.failedLoginCount, 1)
     assert.equal(existsSync(join(servers.dataDir(1), 'identity.json')), false)
     const pasted = secretFile('the secret of the test cluster\u00a0\n')
     await refuse(pasted, 'JOIN_UNAUTHORIZED', /secret in \S+other contains a no-break space/)

@@ -132,6 +132,6 @@ export class JoinedServers {
 
 /** The members as the server sees them: `1v 2o` is voter 1 and observer 2. */
 export function membersOf(server: RunningServer): string {
-  const members = [...server.operations!.inspection.ensemble!.memberById.values()]
+  const members = [...server.parts!.core.inspection.ensemble!.memberById.values()]
   return members.map(({ id, isVoter }) => `${id}${isVoter ? 'v' : 'o'}`).join(' ')
 }

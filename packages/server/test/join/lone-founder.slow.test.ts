@@ -51,7 +51,7 @@ describe('a founder without join addresses', { timeout: 240_000 }, () => {
     test(`joins again after the loss of its machine, with ${Object.entries(keys)[0].join('=')}`, async (t) => {
       const { servers, founder, others, ...ensemble } = await grownEnsemble(t, keys)
       await until(() =>
-        [founder, ...others].every((it) => !it.operations!.inspection.health.notReady),
+        [founder, ...others].every((it) => !it.parts!.core.inspection.health.notReady),
       )
       await founder.halt()
       ensemble.loseMachine()
@@ -121,7 +121,8 @@ describe('a founder without join addresses', { timeout: 240_000 }, () => {
 
   test('deletes its records once its join addresses name a member', async (t) => {
     const { servers, founder, others, memberFiles } = await grownEnsemble(t)
-    const founders = () => others[0].operations!.autopilot!.registry()?.founders?.length ?? 0
+    const founders = () =>
+      others[0].parts!.views.autopilot.autopilot!.registry()?.founders?.length ?? 0
     assert.deepEqual([memberFiles().length, founders()], [1, 1])
     await founder.stop()
     await servers.start(0, { ...bootstrap, 'quorate.join': servers.address(1) })

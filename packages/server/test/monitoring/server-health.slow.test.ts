@@ -52,7 +52,7 @@ class Cluster {
 }
 
 function healthOf(server: RunningServer) {
-  return server.operations!.inspection.health
+  return server.parts!.core.inspection.health
 }
 
 async function srvr({ port }: RunningServer): Promise<string> {
@@ -86,7 +86,7 @@ test('a partitioned cluster survives its first server once all are ready', limit
   const replacement = await cluster.join(0)
   await cluster.untilReady()
   await assertReadable(replacement, ...units)
-  const { groups } = replacement.operations!.partitions!.node.placement
+  const { groups } = replacement.parts!.core.partitions!.node.placement
   assert.ok(groups.every(({ hosts }) => hosts.includes(4) && !hosts.includes(1)))
 })
 
@@ -98,11 +98,11 @@ test(
     const [first] = cluster.servers
     await Promise.all([cluster.join(1), cluster.join(2)])
     await cluster.untilReady()
-    const { placement } = first.operations!.partitions!.node
+    const { placement } = first.parts!.core.partitions!.node
     await until(() => placement.groups.some(({ hosts }) => hosts.length === 1 && hosts[0] !== 1))
     const [lostId] = placement.groups.find(({ hosts }) => hosts[0] !== 1)!.hosts
     const slot = cluster.servers.findIndex(
-      (server) => server.operations!.inspection.serverId === lostId,
+      (server) => server.parts!.core.inspection.serverId === lostId,
     )
     await cluster.servers[slot].halt()
     await until(() => cluster.tolerance === -1)

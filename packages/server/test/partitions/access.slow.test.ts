@@ -38,7 +38,7 @@ async function scene(t: TestContext, keys: Keys = {}) {
     await owner.create(path, '')
   await placed(server, ['/t/a'])
   await owner.setAcl('/t/a', acl)
-  const { placement } = server.operations!.partitions!.node
+  const { placement } = server.parts!.core.partitions!.node
   const returned = () => until(() => placement.units.get('/t/a')?.group === 0)
   return { server, anyone, owner, root, returned }
 }

@@ -38,7 +38,7 @@ test('streams and histories follow units between threads', { timeout: 60_000 }, 
   for (const path of ['/t/a', '/t/a/x', '/t/b']) await zk.create(path, '0')
   const [group] = await placed(server, ['/t/a', '/t/b'])
   await zk.set('/t/a/x', '1')
-  const { groups, placement } = server.operations!.partitions!.node
+  const { groups, placement } = server.parts!.core.partitions!.node
   const move = { unit: '/t/a', to: 3 - group, reason: 'A test asked for it.', restMs: 60_000 }
   groups.call(0, 'beginMove', move, () => {})
   await until(() => placement.units.get('/t/a')?.group === move.to)

@@ -53,7 +53,7 @@ async function scene(t: TestContext, keys: Keys = {}) {
 describe('the outcome of an interrupted write', { concurrency: true, timeout: 60_000 }, () => {
   it('is its result, in every group and after a move', async (t) => {
     const { server, zk, other, withLostReply, has } = await scene(t)
-    const { placement } = server.operations!.partitions!.node
+    const { placement } = server.parts!.core.partitions!.node
     await other.setAcl('/t/b', aclOf(Perms.create))
     const [stat, ...paths] = await withLostReply(
       () =>
@@ -126,7 +126,7 @@ describe('a recursive delete', { concurrency: true, timeout: 60_000 }, () => {
       assert.deepEqual(await steps('/t/a', 9), [2])
       await assert.rejects(zk.delete('/t', { ...recursive, version: 1 }), { code: 'BadVersion' })
       assert.equal((await steps('/t', 9)).at(-1), 6)
-      assert.equal(server.operations!.partitions!.node.gateway.counters.refusedMultis, 0)
+      assert.equal(server.parts!.core.partitions!.node.gateway.counters.refusedMultis, 0)
     })
 
   it('names the node for which a permission is missing', async (t) => {

@@ -35,12 +35,12 @@ describe('a partitioned ensemble', { timeout: 120_000 }, () => {
     const observer = ensemble.server(4)
     await create(observer, '/t', '/t/a')
     assert.deepEqual(await placed(observer, ['/t/a']), [1])
-    assert.deepEqual(observer.operations!.partitions!.node.placement.groups[0].hosts, [1, 2, 3])
+    assert.deepEqual(observer.parts!.core.partitions!.node.placement.groups[0].hosts, [1, 2, 3])
     for (const id of ensemble.ids) await create(ensemble.server(id), `/t/a/${id}`)
     const client = await ensemble.client(4)
     await client.create('/t/a/own', '', 1)
     await client.call(OpCode.exists, pathWatchRequest, { path: '/t/a/own', watch: true })
-    const inspectionOf = (id: number) => ensemble.server(id).operations!.inspection
+    const inspectionOf = (id: number) => ensemble.server(id).parts!.core.inspection
     assert.deepEqual(
       ensemble.ids.map((id) => inspectionOf(id).view().watchCount),
       [0, 0, 0, 1],
@@ -90,7 +90,7 @@ describe('a partitioned ensemble', { timeout: 120_000 }, () => {
     await untilGroupsServe(ensemble.server(1), 1)
     for (const path of ['/t', '/t/a']) {
       await create(ensemble.server(1), path)
-      await ensemble.server(1).operations!.snapshots.take()
+      await ensemble.server(1).parts!.core.snapshots.take()
     }
     assert.deepEqual(await placed(ensemble.server(1), ['/t/a']), [1])
     await ensemble.stop(1)

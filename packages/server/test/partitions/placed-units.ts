@@ -6,7 +6,7 @@ import { RawSession } from '../../../../harness/raw-session.ts'
 
 /** Resolves when the server reaches this many data groups, and each has had a leader. */
 export async function untilGroupsServe(server: RunningServer, count: number): Promise<void> {
-  const { node } = server.operations!.partitions!
+  const { node } = server.parts!.core.partitions!
   await until(() => {
     const { groupCount, unavailableCount } = node.totals
     if (server.mode === undefined || groupCount !== count || unavailableCount > 0) return false
@@ -16,7 +16,7 @@ export async function untilGroupsServe(server: RunningServer, count: number): Pr
 
 /** Resolves with the data group of each unit, once they have all left the root group. */
 export async function placed(server: RunningServer, units: readonly string[]): Promise<number[]> {
-  const { placement } = server.operations!.partitions!.node
+  const { placement } = server.parts!.core.partitions!.node
   const records = () => units.map((unit) => placement.units.get(unit))
   await until(() => records().every((record) => record?.group && record.move === undefined))
   return records().map((record) => record!.group)

@@ -53,7 +53,7 @@ for (const engine of consensusNames)
       await until(() => ensemble.server(emptied).mode !== undefined)
       for (const id of ensemble.ids) {
         assert.equal(await passwordOf(ensemble, id), password)
-        assert.equal(ensemble.server(id).operations!.superDigest, digestId(`admin:${password}`))
+        assert.equal(ensemble.server(id).parts!.core.superDigest, digestId(`admin:${password}`))
         session = await session.moveTo(ensemble.port(id))
         await assertRefusesComputed(ensemble.port(id), session)
       }
@@ -93,7 +93,7 @@ test('a new standalone server has both from its start, and keeps them', { timeou
   const session = await RawSession.open(first.port, { timeOut: 10_000 })
   await first.stop()
   const second = await servers.start(0, {})
-  assert.equal(second.operations!.superDigest, digestId(`admin:${password}`))
+  assert.equal(second.parts!.core.superDigest, digestId(`admin:${password}`))
   await assertRefusesComputed(second.port, session)
   await (await session.moveTo(second.port)).close()
 })

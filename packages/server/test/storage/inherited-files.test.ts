@@ -18,7 +18,7 @@ async function run(home: string, lines: string, snapshotCount: number | 'purge')
     if (snapshotCount === 'purge') return void (await log.until('PURGED'))
     for (let count = 0; count < snapshotCount; count++) {
       ;(await RawSession.open(server.port)).abandon()
-      await server.operations!.snapshots.take()
+      await server.parts!.core.snapshots.take()
     }
   } finally {
     await server.stop()

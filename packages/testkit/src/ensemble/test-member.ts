@@ -81,6 +81,6 @@ export class TestMember extends HostedServer {
    */
   get leaderId(): number | undefined {
     if (this.mode === undefined || this.mode === 'read-only') return undefined
-    return this.#server()?.operations?.inspection.ensemble?.leaderId
+    return this.#server()?.parts?.core.inspection.ensemble?.leaderId
   }
 }

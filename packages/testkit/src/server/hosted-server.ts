@@ -165,7 +165,7 @@ export class HostedServer {
 
   async #stop(options?: StopOptions): Promise<void> {
     const server = this.#server
-    if (options?.drain === true) await server?.operations?.maintenance.drainForStop()
+    if (options?.drain === true) await server?.parts?.views.maintenance.drainForStop()
     this.#server = undefined
     await Promise.all([server?.stop(), this.#parts.admin?.close()])
   }

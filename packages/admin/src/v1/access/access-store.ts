@@ -90,14 +90,14 @@ export class AccessStore {
     options: ChangeOptions,
   ): Promise<AccessChange> {
     const { generated, dryRun, revoked } = options
-    const operations = this.#context.requireOperations()
+    const parts = this.#context.requireParts()
     const rules = await this.#users.useAsSuperuser(request, (zk) =>
       previewSetting(zk, this.#setting, (before) => ({ ...before, ...editOf(before) })),
     )
     const planned = editOf(rules)
     const patch = patchOf(rules, planned)
     const survey = patch
-      ? await surveyMembers(operations, patch, dryRun ? undefined : surveyMsMax)
+      ? await surveyMembers(parts, patch, dryRun ? undefined : surveyMsMax)
       : noSurvey
     const impact = impactOf(survey, options.refusals)
     const mismatch = revoked && mismatchOf(revoked, rules.grants, survey)
@@ -114,15 +114,15 @@ export class AccessStore {
     if (dryRun) return resultOf(planned)
 
     // A revocation starts no access, so it waits for no group.
-    const cut = await historyCutOf(operations, revoked === undefined ? undefined : 0)
+    const cut = await historyCutOf(parts.core, revoked === undefined ? undefined : 0)
     const edit = await this.#store(request, editOf, cut, generated !== undefined)
     const { message, warning } = await this.#createParents(request, edit)
     const ending = options.endSessions === true ? revoked : undefined
-    const review = await awaitReview(operations, ending)
+    const review = await awaitReview(parts, ending)
     const named = ending === undefined ? [] : sessionsToEnd(ending, survey, review.sessionIds)
     // Until its next tick, a member also names sessions that have ended.
-    const ids = named.filter((id) => operations.inspection.replica.tree.timeoutMsBySession.has(id))
-    const leftCount = await endSessions(operations, ids, this.#context.config.tickTimeMs)
+    const ids = named.filter((id) => parts.core.inspection.replica.tree.timeoutMsBySession.has(id))
+    const leftCount = await endSessions(parts, ids, this.#context.config.tickTimeMs)
     const result = resultOf({ ...edit, message }, [
       warning,
       ...review.warnings,
@@ -191,7 +191,9 @@ export class AccessStore {
     const message = `The administrator ${names.join(', ')} at ${ip} ${result === 'success' ? 'has' : 'may have'} changed the users and grants: ${change}`
     this.#context.unlimitedLog.write({ level: 'info', code: 'ACCESS_EDITED', message })
     this.#context
-      .operations()
-      ?.audit?.([{ session: '0x0', users, ip, operation: 'changeAccess', change, result }])
+      .parts()
+      ?.core.security.audit?.record([
+        { session: '0x0', users, ip, operation: 'changeAccess', change, result },
+      ])
   }
 }

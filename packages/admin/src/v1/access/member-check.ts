@@ -16,12 +16,12 @@ const problems: Readonly<Record<NoAnswer, string>> = {
 
 /** @throws HttpError 409 unless every member confirms that it can enforce grants */
 export async function requireEnforcingMembers(
-  context: Pick<AdminContext, 'requireOperations'>,
+  context: Pick<AdminContext, 'requireParts'>,
 ): Promise<void> {
-  const operations = context.requireOperations()
-  const members = operations.inspection.membership?.memberById.values() ?? []
+  const parts = context.requireParts()
+  const members = parts.core.inspection.membership?.memberById.values() ?? []
   const asked = Array.from(members, async ({ id, quorumAddresses }) => {
-    const answer = await askMember(operations, id, { type: 'can-enforce' })
+    const answer = await askMember(parts, id, { type: 'can-enforce' })
     if (typeof answer !== 'string') return ''
     return ` Server ${id} (${quorumAddresses[0]?.host}) ${problems[answer]}.`
   })

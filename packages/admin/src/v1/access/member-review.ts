@@ -1,8 +1,8 @@
 /** Waits until the members have checked their connections against the rules that this server has applied. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import { subjectHashOf } from '@quorate/server/features/diagnosis/access-reports'
+import type { ServerParts } from '@quorate/server/features/index'
 import { askMember } from '../ensemble/ask-member.ts'
 import { memberIdsOf, silenceOf } from '../ensemble/member-poll.ts'
 
@@ -20,22 +20,22 @@ const warningByState = {
 }
 
 /** Never rejects. */
-export async function awaitReview(operations: ServerOperations, subject?: string): Promise<Review> {
-  const { zxid } = operations.inspection.access.policy
+export async function awaitReview(parts: ServerParts, subject?: string): Promise<Review> {
+  const { zxid } = parts.core.inspection.access.policy
   const question = {
     type: 'access-review',
     subjectHash: subject && subjectHashOf(subject),
   } as const
   const follow = async (serverId: number) => {
-    const late = silenceOf(operations, serverId)
+    const late = silenceOf(parts, serverId)
     for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, 200)) {
-      const answer = await Promise.race([late, askMember(operations, serverId, question)])
+      const answer = await Promise.race([late, askMember(parts, serverId, question)])
       if (typeof answer === 'string') return `Server ${serverId} ${warningByState[answer]}`
       if (answer.reviewedZxid >= zxid) return answer
       await delay(pauseMs)
     }
   }
-  const results = await Promise.all(memberIdsOf(operations).map(follow))
+  const results = await Promise.all(memberIdsOf(parts).map(follow))
   const answers = results.filter((it) => typeof it !== 'string')
   const ids = new Set(answers.flatMap((it) => it.sessionIds))
   return {

@@ -6,7 +6,7 @@ import { parentOf } from '@quorate/protocol/client/path-relations'
 import type { AccessRules } from '@quorate/replica/access/access-rules'
 import { lastingPathOf, patchOf } from '@quorate/replica/access/change-effect'
 import type { Refusal } from '@quorate/replica/access/refusals'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ServerParts } from '@quorate/server/features/index'
 import type { AccessReport, GrantKey } from '../contract/access.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { ensembleRefusals } from './ensemble-refusals.ts'
@@ -21,14 +21,14 @@ const heldMax = 512
 const lookupMs = 3_000
 
 export async function accessReport(
-  operations: ServerOperations,
+  parts: ServerParts,
   rules: AccessRules,
   zk: UserClient,
 ): Promise<AccessReport> {
   const [risks, recorded, survey] = await Promise.all([
-    openRisks(operations),
-    ensembleRefusals(operations),
-    surveyMembers(operations, patchOf(rules, { mode: 'enforce' })!),
+    openRisks(parts),
+    ensembleRefusals(parts),
+    surveyMembers(parts, patchOf(rules, { mode: 'enforce' })!),
   ])
   const { held, omittedCount } = await heldNeeds(survey)
   const refusals = sorted([...recorded.refusals, ...(await withStandbys(held, zk))])

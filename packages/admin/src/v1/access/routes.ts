@@ -26,9 +26,7 @@ export function registerAccess(app: AdminApp, context: AdminContext, users: User
   serve(app, 'GET /v1/access', { config }, async (request) => viewOf(await store.read(request)))
   serve(app, 'GET /v1/access/report', { config }, async (request) => {
     const rules = await store.read(request)
-    return users.useAsSuperuser(request, (zk) =>
-      accessReport(context.requireOperations(), rules, zk),
-    )
+    return users.useAsSuperuser(request, (zk) => accessReport(context.requireParts(), rules, zk))
   })
   registerGrants(app, context, store)
   registerUsers(app, context, store)
@@ -40,11 +38,8 @@ function registerGrants(app: AdminApp, context: AdminContext, store: AccessStore
     const message = `Set the mode of grants to ${mode}.`
     if (mode !== 'enforce') return store.change(request, () => ({ mode, message }), { dryRun })
     await requireEnforcingMembers(context)
-    const operations = context.requireOperations()
-    const [{ refusals }, risks] = await Promise.all([
-      ensembleRefusals(operations),
-      openRisks(operations),
-    ])
+    const parts = context.requireParts()
+    const [{ refusals }, risks] = await Promise.all([ensembleRefusals(parts), openRisks(parts)])
     const enforce = ({ grants }: AccessRules): edits.Edit => {
       const warnings = [
         grants.length === 0 && 'There are no grants, so only administrators can use the tree.',

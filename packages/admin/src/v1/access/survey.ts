@@ -2,8 +2,8 @@
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { HeldKind, RulesPatch } from '@quorate/replica/access/change-effect'
 import type { Refusal } from '@quorate/replica/access/refusals'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import type { SurveyedSession } from '@quorate/server/features/diagnosis/access-survey'
+import type { ServerParts } from '@quorate/server/features/index'
 import type { AccessImpact, AffectedClient } from '../contract/access.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 import { memberIdsOf, silenceOf } from '../ensemble/member-poll.ts'
@@ -31,20 +31,20 @@ const pathsMax = 3
 
 /** Never rejects. */
 export async function surveyMembers(
-  operations: ServerOperations,
+  parts: ServerParts,
   patch: RulesPatch,
   waitMs = 20_000,
 ): Promise<Survey> {
-  const { replica } = operations.inspection
+  const { replica } = parts.core.inspection
   const liveIds = [...replica.tree.timeoutMsBySession.keys()]
   const byId = new Map<string, Survey['sessions'][number]>()
   const recordingSinceMsById = new Map<number, number | undefined>()
   const gaps = new Set<string>()
   const read = async (serverId: number): Promise<unknown> => {
-    const late = silenceOf(operations, serverId, waitMs)
+    const late = silenceOf(parts, serverId, waitMs)
     for (let after = '0'; ;) {
       const question = { type: 'access-survey', patch, after } as const
-      const page = await Promise.race([late, askMember(operations, serverId, question)])
+      const page = await Promise.race([late, askMember(parts, serverId, question)])
       if (typeof page === 'string') {
         const reason = page === 'unsupported' ? 'runs Apache ZooKeeper' : 'did not answer'
         return gaps.add(`Server ${serverId} ${reason}, so its clients may be missing.`)
@@ -58,7 +58,7 @@ export async function surveyMembers(
       if (page.isLast) return recordingSinceMsById.set(serverId, page.recordingSinceMs)
     }
   }
-  await Promise.all(memberIdsOf(operations).map(read))
+  await Promise.all(memberIdsOf(parts).map(read))
   const sessions = [...byId.values()]
   const unknownCount = liveIds.filter(
     (id) => !byId.has(String(id)) && replica.tree.timeoutMsBySession.has(id),

@@ -1,7 +1,7 @@
 /** Asks a member a question, and checks its answer. An answer that this release cannot read counts as `unsupported`. */
-import type { ServerOperations } from '@quorate/server/server-operations'
 import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
 import type { MemberQuestion } from '@quorate/server/features/diagnosis/member-reports'
+import type { ServerParts } from '@quorate/server/features/index'
 import { z } from 'zod'
 import { accessRefusalSchema, affectedClientSchema } from '../contract/access.ts'
 import { memberRoleSchema } from '../contract/ensemble.ts'
@@ -119,11 +119,11 @@ type AnswerTo<Question extends MemberQuestion> = z.infer<(typeof schemas)[Questi
 
 /** The member may be this server. Never rejects. */
 export async function askMember<Question extends MemberQuestion>(
-  { members }: ServerOperations,
+  { views }: ServerParts,
   serverId: number,
   question: Question,
 ): Promise<AnswerTo<Question> | NoAnswer> {
-  const answer = await members.ask(serverId, question)
+  const answer = await views.diagnosis.members.ask(serverId, question)
   if (typeof answer === 'string') return answer
   const { data } = schemas[question.type].safeParse(answer)
   return (data as AnswerTo<Question> | undefined) ?? 'unsupported'

@@ -1,8 +1,8 @@
 /** Adds up the recent load of all members. The samples of the others are moved onto this server's clock, so clocks may differ. */
 import type { Member } from '@quorate/consensus/quorum/member'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
 import { loadIntervalMs } from '@quorate/server/features/diagnosis/load-samples'
+import type { ServerParts } from '@quorate/server/features/index'
 import type { MemberLoad, Series, SeriesSample } from '../contract/series.ts'
 import { askMember } from './ask-member.ts'
 import { isUnreachable, memberIdsOf, MemberPoll } from './member-poll.ts'
@@ -23,14 +23,14 @@ const waitMsMax = 3_000
 export class EnsembleLoad {
   readonly #poll = new MemberPoll(samplesOf, waitMsMax)
 
-  async since(operations: ServerOperations, time = -1): Promise<Series> {
-    await this.#poll.refresh(operations)
+  async since(parts: ServerParts, time = -1): Promise<Series> {
+    await this.#poll.refresh(parts)
     const others = this.#poll.results()
     const completeUntil = Math.min(...others.map(({ askedAt }) => askedAt))
-    const own = operations.loadSamples.since().filter((it) => it.time <= completeUntil)
+    const own = parts.views.diagnosis.loadSamples.since().filter((it) => it.time <= completeUntil)
     const latest = own.at(-1)
     const memberOf = (id: number): MemberLoad => {
-      if (id === operations.inspection.serverId) return { id, load: latest ?? null, problem: null }
+      if (id === parts.core.inspection.serverId) return { id, load: latest ?? null, problem: null }
       const { samples = [], problem = 'silent' } = this.#poll.resultOf(id) ?? {}
       const load = problem === null ? latest && sampleFor(samples, own, own.length - 1) : undefined
       return { id, load: load ?? null, problem }
@@ -40,21 +40,21 @@ export class EnsembleLoad {
         ? totalOf([it, ...others.flatMap((each) => sampleFor(each.samples, own, at) ?? [])])
         : [],
     )
-    return { intervalMs: loadIntervalMs, samples, members: memberIdsOf(operations).map(memberOf) }
+    return { intervalMs: loadIntervalMs, samples, members: memberIdsOf(parts).map(memberOf) }
   }
 }
 
 async function samplesOf(
   { id }: Member,
-  operations: ServerOperations,
+  parts: ServerParts,
   last: MemberSamples | undefined,
 ): Promise<MemberSamples> {
   const askedAt = Date.now()
   const { lastTime = -1 } = last ?? {}
   const kept = last?.samples.filter(({ time }) => time > askedAt - keptMs && time < askedAt) ?? []
-  const answer = isUnreachable(operations, id)
+  const answer = isUnreachable(parts, id)
     ? 'unreachable'
-    : await askMember(operations, id, { type: 'load', since: lastTime })
+    : await askMember(parts, id, { type: 'load', since: lastTime })
   if (typeof answer === 'string') return { samples: kept, lastTime, askedAt, problem: answer }
   const offsetMs = Date.now() - answer.nowMs
   return {

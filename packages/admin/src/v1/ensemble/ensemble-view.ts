@@ -1,9 +1,9 @@
 /** Combines what this server knows of the members with the results of probes. Its own knowledge comes first. */
 import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
 import { weakPointsOf } from '@quorate/consensus/quorum/weak-points'
+import type { ServerParts } from '@quorate/server/features/index'
 import { isStorageCode } from '@quorate/server/four-letter-words/answer'
 import { describeDataProblem, describeRepairs } from '@quorate/server/monitoring/data-problems'
 import { ledgerReportOf } from '@quorate/server/monitoring/two-ledgers'
@@ -23,13 +23,14 @@ const lagMax = Infinity
 
 export function ensembleView(
   context: AdminContext,
-  operations: ServerOperations,
+  parts: ServerParts,
   probes: MemberProbes,
 ): Ensemble {
-  const { diagnosis, inspection } = operations
+  const diagnosis = parts.views.diagnosis.records
+  const { inspection } = parts.core
   const { serverId, membership, health } = inspection
   const { leadership } = diagnosis.events
-  const observed = observeMembers(operations, probes)
+  const observed = observeMembers(parts, probes)
   const judgement = judgeEnsemble(observed, lagMax)
   const slowIds = observed.flatMap(({ laggingIds = [] }) => laggingIds)
 
@@ -81,8 +82,9 @@ export function ensembleView(
 
 type Observation = ObservedMember & { readonly id: number }
 
-function observeMembers(operations: ServerOperations, probes: MemberProbes): Observation[] {
-  const { diagnosis, inspection } = operations
+function observeMembers(parts: ServerParts, probes: MemberProbes): Observation[] {
+  const diagnosis = parts.views.diagnosis.records
+  const { inspection } = parts.core
   const { serverId, replica, health } = inspection
   const leaderId = diagnosis.events.leadership?.leaderId
   const known = diagnosis.knownRoles()
@@ -101,7 +103,7 @@ function observeMembers(operations: ServerOperations, probes: MemberProbes): Obs
     return probes.resultOf(id)?.zxid
   }
 
-  return memberIdsOf(operations).map((id) => {
+  return memberIdsOf(parts).map((id) => {
     const isSelf = id === serverId
     const role = known.get(id) ?? diagnosis.roles.roleOf(id, performance.now())
     const report = isSelf ? health : probes.resultOf(id)

@@ -1,7 +1,7 @@
 /** Asks the other members for something, only while somebody is asking this server. Each member has at most one question in flight. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Member } from '@quorate/consensus/quorum/member'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ServerParts } from '@quorate/server/features/index'
 
 interface Polling<Result> {
   startedAtMs: number
@@ -11,11 +11,7 @@ interface Polling<Result> {
 }
 
 /** It must not reject. `last` is the member's previous result, however old. */
-type Ask<Result> = (
-  member: Member,
-  operations: ServerOperations,
-  last: Result | undefined,
-) => Promise<Result>
+type Ask<Result> = (member: Member, parts: ServerParts, last: Result | undefined) => Promise<Result>
 
 /** A little under a second, so that a console that polls every second gets fresh values. */
 export const intervalMs = 900
@@ -32,13 +28,13 @@ export class MemberPoll<Result> {
   }
 
   /** Asks the members whose result is old, and waits for them. */
-  async refresh(operations: ServerOperations): Promise<void> {
-    const { membership, serverId } = operations.inspection
+  async refresh(parts: ServerParts): Promise<void> {
+    const { membership, serverId } = parts.core.inspection
     const members = membership?.memberById ?? new Map<number, Member>()
     for (const id of this.#pollingById.keys()) if (!members.has(id)) this.#pollingById.delete(id)
     const pending = [...members.values()]
       .filter(({ id }) => id !== serverId)
-      .flatMap((member) => this.#start(member, operations) ?? [])
+      .flatMap((member) => this.#start(member, parts) ?? [])
     if (pending.length > 0)
       await Promise.race([Promise.all(pending), delay(this.#waitMsMax, undefined, { ref: false })])
   }
@@ -57,7 +53,7 @@ export class MemberPoll<Result> {
   }
 
   /** @returns the question to wait for, if one began recently */
-  #start(member: Member, operations: ServerOperations): Promise<void> | undefined {
+  #start(member: Member, parts: ServerParts): Promise<void> | undefined {
     const polling = this.#pollingById.get(member.id) ?? {
       startedAtMs: -Infinity,
       inFlight: undefined,
@@ -70,7 +66,7 @@ export class MemberPoll<Result> {
       return ageMs < this.#waitMsMax ? polling.inFlight : undefined
     if (ageMs < intervalMs) return undefined
     const run = async (): Promise<void> => {
-      const result = await this.#ask(member, operations, polling.result)
+      const result = await this.#ask(member, parts, polling.result)
       Object.assign(polling, { inFlight: undefined, result, resultAtMs: performance.now() })
     }
     polling.startedAtMs = performance.now()
@@ -80,26 +76,24 @@ export class MemberPoll<Result> {
 }
 
 /** Whether asking the member would probably only wait for a timeout. */
-export function isUnreachable({ diagnosis }: ServerOperations, serverId: number): boolean {
+export function isUnreachable({ views }: ServerParts, serverId: number): boolean {
+  const diagnosis = views.diagnosis.records
   const role =
     diagnosis.knownRoles().get(serverId) ?? diagnosis.roles.roleOf(serverId, performance.now())
   return role === 'unreachable'
 }
 
 /** The IDs of all members in ascending order, with that of this server. */
-export function memberIdsOf({ inspection: { serverId, membership } }: ServerOperations): number[] {
+export function memberIdsOf({ core }: ServerParts): number[] {
+  const { serverId, membership } = core.inspection
   return [...new Set([serverId, ...(membership?.memberById.keys() ?? [])])].toSorted(
     (a, b) => a - b,
   )
 }
 
 /** Resolves after `waitMs`, or soon for a member that counts as unreachable, which may have just returned. */
-export function silenceOf(
-  operations: ServerOperations,
-  serverId: number,
-  waitMs = 2_000,
-): Promise<'silent'> {
-  return delay(isUnreachable(operations, serverId) ? 500 : waitMs, 'silent' as const, {
+export function silenceOf(parts: ServerParts, serverId: number, waitMs = 2_000): Promise<'silent'> {
+  return delay(isUnreachable(parts, serverId) ? 500 : waitMs, 'silent' as const, {
     ref: false,
   })
 }

@@ -6,13 +6,13 @@ import type { ServerConfig } from '@quorate/config/server-config'
 import type { Member } from '@quorate/consensus/quorum/member'
 import { readTlsClientOptions } from '@quorate/security/tls/client-options'
 import type { ObservedRole } from '@quorate/server/features/diagnosis/role-periods'
+import type { ServerParts } from '@quorate/server/features/index'
 import {
   askWord,
   parseSrvr,
   probeMember,
   type ServingMember,
 } from '@quorate/server/four-letter-words/probe-member'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import { askMember } from './ask-member.ts'
 import { MemberPoll } from './member-poll.ts'
 
@@ -44,10 +44,11 @@ const wildcardPattern = /^(0\.0\.0\.0|[0:]*)$/
 
 export class MemberProbes {
   readonly #config: ServerConfig
-  readonly #poll = new MemberPoll<ProbeResult>(async (member, operations) => {
-    const result = await this.#probe(member, operations)
-    if (result.role !== 'unknown') operations.diagnosis.memberProbed(member.id, result.role)
-    return { ...result, ownZxid: operations.inspection.replica.lastZxid }
+  readonly #poll = new MemberPoll<ProbeResult>(async (member, parts) => {
+    const result = await this.#probe(member, parts)
+    if (result.role !== 'unknown')
+      parts.views.diagnosis.records.memberProbed(member.id, result.role)
+    return { ...result, ownZxid: parts.core.inspection.replica.lastZxid }
   })
   #tls: { readonly atMs: number; readonly options: Promise<ConnectionOptions> } | undefined
 
@@ -56,8 +57,8 @@ export class MemberProbes {
   }
 
   /** Probes the members whose result is old, and waits briefly for them. */
-  refresh(operations: ServerOperations): Promise<void> {
-    return this.#poll.refresh(operations)
+  refresh(parts: ServerParts): Promise<void> {
+    return this.#poll.refresh(parts)
   }
 
   /** Undefined if there is no recent result. */
@@ -74,9 +75,9 @@ export class MemberProbes {
     return tls && (await askWord(address, word, tls)).text
   }
 
-  async #probe(member: Member, operations: ServerOperations): Promise<ProbeResult> {
+  async #probe(member: Member, parts: ServerParts): Promise<ProbeResult> {
     const address = clientAddressOf(member)
-    if (address === undefined) return await probeQuorumPort(member, operations)
+    if (address === undefined) return await probeQuorumPort(member, parts)
     let tls: ConnectionOptions | undefined
     try {
       tls = member.clientAddress === undefined ? await this.#tlsOptions() : undefined
@@ -106,8 +107,8 @@ export class MemberProbes {
 }
 
 /** Only Quorate answers there, so a failure says nothing about the member's state. */
-async function probeQuorumPort({ id }: Member, operations: ServerOperations): Promise<ProbeResult> {
-  const answer = await askMember(operations, id, { type: 'srvr' })
+async function probeQuorumPort({ id }: Member, parts: ServerParts): Promise<ProbeResult> {
+  const answer = await askMember(parts, id, { type: 'srvr' })
   const probe = typeof answer === 'string' ? undefined : parseSrvr(answer.text)
   if (probe?.state === 'serving') return probe
   if (probe?.state === 'not-serving') return { ...probe, role: 'looking' }

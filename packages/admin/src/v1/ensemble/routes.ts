@@ -1,7 +1,7 @@
 /** `/v1/ensemble`, `/v1/timeline`, `/v1/series` and `/v1/autopilot`. They answer without a quorum. */
 import type { Member } from '@quorate/consensus/quorum/member'
+import type { ServerParts } from '@quorate/server/features/index'
 import { autopilotReport } from '@quorate/server/four-letter-words/autopilot-word'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import { loadIntervalMs } from '@quorate/server/features/diagnosis/load-samples'
 import { type MemberReach, undoReachOf } from '@quorate/server/monitoring/undo-reach'
 import { maySeePast, requireUser } from '../../access/access.ts'
@@ -24,24 +24,24 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const deletes = new LargeDeletes(context)
   const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
-  const reaches = new MemberPoll<MemberReach>(async ({ id }, operations) => {
+  const reaches = new MemberPoll<MemberReach>(async ({ id }, parts) => {
     if (probes.resultOf(id)?.version?.includes('quorate') !== true) return undefined
-    const answer = await askMember(operations, id, { type: 'srvr' })
+    const answer = await askMember(parts, id, { type: 'srvr' })
     return typeof answer === 'string' ? undefined : answer.undoFromMsByGroup
   })
 
   serve(app, 'GET /v1/ensemble', async () => {
-    for (const poll of [probes, reaches]) await poll.refresh(context.requireOperations())
-    const operations = context.requireOperations()
-    const others = memberIdsOf(operations).map((id) => reaches.resultOf(id, 3 * intervalMs))
-    const undoFromMs = undoReachOf([operations.inspection.undoReach, ...others])
-    return { ...ensembleView(context, operations, probes), undoFromMs }
+    for (const poll of [probes, reaches]) await poll.refresh(context.requireParts())
+    const parts = context.requireParts()
+    const others = memberIdsOf(parts).map((id) => reaches.resultOf(id, 3 * intervalMs))
+    const undoFromMs = undoReachOf([parts.core.inspection.undoReach, ...others])
+    return { ...ensembleView(context, parts, probes), undoFromMs }
   })
 
   serve(app, 'GET /v1/timeline', async (request) => {
-    const operations = context.requireOperations()
-    await Promise.all([probes.refresh(operations), roles.refresh(operations), deletes.refresh()])
-    const timeline = timelineView(operations.diagnosis, roles)
+    const parts = context.requireParts()
+    await Promise.all([probes.refresh(parts), roles.refresh(parts), deletes.refresh()])
+    const timeline = timelineView(parts.views.diagnosis.records, roles)
     if (!maySeePast(request)) return { ...timeline, deletes: [], forgotten: [], needsLogin: true }
     return {
       ...timeline,
@@ -52,14 +52,14 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
 
   serve(app, 'GET /v1/series', ({ query: { since, scope } }) =>
     scope === 'ensemble'
-      ? load.since(context.requireOperations(), since)
+      ? load.since(context.requireParts(), since)
       : {
           intervalMs: loadIntervalMs,
-          samples: context.operations()?.loadSamples.since(since) ?? [],
+          samples: context.parts()?.views.diagnosis.loadSamples.since(since) ?? [],
         },
   )
 
-  serve(app, 'GET /v1/autopilot', () => autopilot.read(context.requireOperations()))
+  serve(app, 'GET /v1/autopilot', () => autopilot.read(context.requireParts()))
 }
 
 interface Question {
@@ -78,9 +78,10 @@ class AutopilotView {
   }
 
   /** Falls back on this server's own state if the leader does not answer. */
-  async read(operations: ServerOperations): Promise<Autopilot> {
-    const { autopilot, inspection } = operations
-    const own = autopilotReport(operations)
+  async read(parts: ServerParts): Promise<Autopilot> {
+    const { autopilot } = parts.views.autopilot
+    const { inspection } = parts.core
+    const own = autopilotReport(parts.views.autopilot)
     if (autopilot === undefined || own.isFromLeader || !inspection.isServing) return own
     const { leaderId, memberById } = inspection.ensemble ?? {}
     const leader = leaderId === undefined ? undefined : memberById?.get(leaderId)

@@ -1,6 +1,6 @@
 /** `/v1/servers`. It answers without a quorum. */
-import type { ServerOperations } from '@quorate/server/server-operations'
 import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
+import type { ServerParts } from '@quorate/server/features/index'
 import { requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import type { ServerEntry, ServerProfile } from '../contract/servers.ts'
@@ -17,19 +17,19 @@ const waitMsMax = 2_500
 export function registerServers(app: AdminApp, context: AdminContext): void {
   const probes = new MemberProbes(context.config)
   const profiles = new MemberPoll<ServerProfile | NoAnswer>(
-    async ({ id }, operations) =>
-      isUnreachable(operations, id) ? 'unreachable' : await profileOf(operations, id),
+    async ({ id }, parts) =>
+      isUnreachable(parts, id) ? 'unreachable' : await profileOf(parts, id),
     waitMsMax,
   )
   serve(app, 'GET /v1/servers', async (request) => {
-    const operations = context.requireOperations()
-    const { serverId } = operations.inspection
+    const parts = context.requireParts()
+    const { serverId } = parts.core.inspection
     const [own] = await Promise.all([
-      profileOf(operations, serverId),
-      profiles.refresh(operations),
-      probes.refresh(operations),
+      profileOf(parts, serverId),
+      profiles.refresh(parts),
+      probes.refresh(parts),
     ])
-    const servers = memberIdsOf(operations).map((id): ServerEntry => {
+    const servers = memberIdsOf(parts).map((id): ServerEntry => {
       const answer = id === serverId ? own : (profiles.resultOf(id, ageMsMax) ?? 'silent')
       if (typeof answer === 'string') return withoutProfile(id, probes.resultOf(id))
       // A warning can name clients and paths.
@@ -45,8 +45,8 @@ export function registerServers(app: AdminApp, context: AdminContext): void {
   })
 }
 
-function profileOf(operations: ServerOperations, id: number): Promise<ServerProfile | NoAnswer> {
-  return askMember(operations, id, { type: 'profile' })
+function profileOf(parts: ServerParts, id: number): Promise<ServerProfile | NoAnswer> {
+  return askMember(parts, id, { type: 'profile' })
 }
 
 function withoutProfile(id: number, probe: ProbeResult | undefined): ServerEntry {

@@ -27,7 +27,7 @@ export interface JobLimit {
 
 /** How much a job may hold within the memory budget, or undefined if not even its thread fits. */
 export function jobLimitOf(context: AdminContext, isPreview: boolean): JobLimit | undefined {
-  const { loadBytes } = context.requireOperations().memory!.pressure.budget
+  const { loadBytes } = context.requireParts().views.memory.pressure.budget
   const usedBytes = processMemory.read().residentBytes
   // A preview leaves a margin, so that the job that follows it fits too.
   const shareBytes = (loadBytes - usedBytes - (isPreview ? 2 : 1) * threadBytes) / 2
@@ -86,7 +86,7 @@ async function answerOf(
 
 function connect(context: AdminContext, user: Credentials, port: MessagePort): void {
   const peer = { address: user.address, certificateName: user.certificateName }
-  const link = context.operations()?.openConnection(peer, {
+  const link = context.parts()?.core.clientPort.openConnection(peer, {
     opened: () => port.postMessage(null),
     received: (bytes) => port.postMessage(bytes),
     closed: () => port.close(),

@@ -28,7 +28,7 @@ export function registerBackups(app: AdminApp, context: AdminContext): void {
   })
 
   serve(app, 'POST /v1/backups', { config: { access: 'administrator' } }, async (request) => {
-    const { backups } = context.requireOperations()
+    const backups = context.requireParts().views.backups.schedule
     if (backups === undefined)
       throw refusal(409, 'BACKUP_NOT_CONFIGURED', 'Set quorate.backup.dir, or use "quorate backup"')
     logRequest(context, request, 'take a backup')
@@ -40,7 +40,7 @@ export function registerBackups(app: AdminApp, context: AdminContext): void {
 }
 
 async function readList(context: AdminContext): Promise<BackupList> {
-  const { backups } = context.requireOperations()
+  const backups = context.requireParts().views.backups.schedule
   try {
     return backupListSchema.parse({ backups: (await backups?.list?.()) ?? [] })
   } catch (error) {
@@ -51,7 +51,7 @@ async function readList(context: AdminContext): Promise<BackupList> {
 }
 
 function backupsView(context: AdminContext): Backups {
-  const status = context.requireOperations().backups?.status
+  const status = context.requireParts().views.backups.schedule?.status
   const last = status?.last
   return {
     schedule: status?.settings ?? null,

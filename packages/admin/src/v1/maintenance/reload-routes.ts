@@ -29,12 +29,16 @@ const othersFirstMsMax = 5_000
 
 export function registerReload(app: AdminApp, context: AdminContext): void {
   serve(app, 'POST /v1/reload', { config: { access: 'administrator' } }, async (request) => {
-    const { inspection, members, audit } = context.requireOperations()
+    const { core, views } = context.requireParts()
+    const { inspection } = core
+    const { members } = views.diagnosis
     const { serverId, membership } = inspection
     const { address: ip, identities } = authenticate(request)
     const users = auditUsersOf(identities)
     logRequest(context, request, 'reload the configuration')
-    audit?.([{ session: '0x0', users, ip, operation: 'reloadConfig', result: 'invoked' }])
+    core.security.audit?.record([
+      { session: '0x0', users, ip, operation: 'reloadConfig', result: 'invoked' },
+    ])
     const ids = [...new Set([serverId, ...(membership?.memberById.keys() ?? [])])]
     const answerById = new Map(
       ids.filter((id) => id !== serverId).map((id) => [id, members.reload(id)]),

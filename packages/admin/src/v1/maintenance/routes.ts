@@ -41,7 +41,9 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
     description: string,
     make: (maintenance: Maintenance) => Result | Promise<Result>,
   ): Promise<Result> {
-    const { maintenance, inspection } = context.requireOperations()
+    const { core, views } = context.requireParts()
+    const { maintenance } = views
+    const { inspection } = core
     const { serverId = inspection.serverId } = request.query as DrainQuery
     if (serverId !== inspection.serverId) {
       const message = `This is server ${inspection.serverId}, not ${serverId}. Use that server's own address.`
@@ -57,7 +59,9 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
   }
 
   function status(): Drain {
-    const { inspection, maintenance } = context.requireOperations()
+    const { core, views } = context.requireParts()
+    const { inspection } = core
+    const { maintenance } = views
     const { serverId, membership } = inspection
     const address = shownAddressOf(membership?.memberById.get(serverId))
     return { serverId, address, ...maintenance.status }

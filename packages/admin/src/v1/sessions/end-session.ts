@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ServerParts } from '@quorate/server/features/index'
 import { HttpError } from '../../http-error.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
@@ -19,20 +19,20 @@ const batchesMsMax = 60_000
 
 /** Ends global sessions in batches, for as long as that makes progress. @returns how many are left */
 export async function endSessions(
-  operations: ServerOperations,
+  parts: ServerParts,
   ids: readonly SessionId[],
   tickTimeMs: number,
 ): Promise<number> {
   const deadlineMs = performance.now() + batchesMsMax
   for (let lastCount = Infinity; ;) {
-    const live = ids.filter((id) => operations.inspection.replica.tree.timeoutMsBySession.has(id))
+    const live = ids.filter((id) => parts.core.inspection.replica.tree.timeoutMsBySession.has(id))
     if (live.length === lastCount || performance.now() > deadlineMs) return live.length
     lastCount = live.length
     const batches = Map.groupBy(live, (_, at) => Math.floor(at / batchSize)).values()
     await Promise.allSettled(
       [...batches]
         .slice(0, batchesMax)
-        .map(([id, ...more]) => endSession(operations, id!, tickTimeMs, more)),
+        .map(([id, ...more]) => endSession(parts, id!, tickTimeMs, more)),
     )
   }
 }
@@ -43,12 +43,13 @@ export async function endSessions(
  * @throws HttpError
  */
 export async function endSession(
-  operations: ServerOperations,
+  parts: ServerParts,
   id: SessionId,
   tickTimeMs: number,
   moreIds: readonly SessionId[] = [],
 ): Promise<void> {
-  const { diagnosis, inspection } = operations
+  const diagnosis = parts.views.diagnosis.records
+  const { inspection } = parts.core
   const name = `session ${formatSessionId(id)}`
   const isGlobal = (): boolean => inspection.replica.tree.timeoutMsBySession.has(id)
   const wasGlobal = isGlobal()
@@ -64,14 +65,14 @@ export async function endSession(
 
   const question = { type: 'end-session', id: String(id), moreIds: moreIds.map(String) } as const
   const ask = async (serverId: number) => {
-    const answer = await askMember(operations, serverId, question)
+    const answer = await askMember(parts, serverId, question)
     if (typeof answer === 'string') return answer
     return answer.isEnding ? 'ending' : 'absent'
   }
-  const others = memberIdsOf(operations).filter((it) => it !== leaderId)
+  const others = memberIdsOf(parts).filter((it) => it !== leaderId)
   const answers = others.map(ask)
   // A member that counts as unreachable may still answer, for example if only its client port is blocked, but must not delay the leader.
-  await Promise.all(answers.filter((_, at) => !isUnreachable(operations, others[at]!)))
+  await Promise.all(answers.filter((_, at) => !isUnreachable(parts, others[at]!)))
   const leaderAnswer = leaderId === undefined ? undefined : await ask(leaderId)
   const endingId =
     leaderAnswer === 'ending' ? leaderId : others[(await Promise.all(answers)).indexOf('ending')]

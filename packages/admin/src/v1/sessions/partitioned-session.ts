@@ -3,12 +3,12 @@ import { childPath } from '@quorate/client/nodes/subtree'
 import { unless } from '@quorate/client/zookeeper-error'
 import { pathProblem } from '@quorate/protocol/client/path'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { PartitionHost } from '@quorate/server/partitions/partition-host'
 import type { Session, SessionWatch } from '../contract/sessions.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { bounded } from './session-paths.ts'
 
-type Partitions = NonNullable<ServerOperations['partitions']>
+type Partitions = Pick<PartitionHost, 'node' | 'enter'>
 
 /** The most nodes whose ACL is checked for one list. */
 const checksMax = 2_000

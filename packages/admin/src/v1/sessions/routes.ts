@@ -29,13 +29,14 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
   serve(app, 'GET /v1/sessions', async (request) => {
     const { state, search, limit, after } = request.query
     if (state !== 'live') requirePastAccess(request, 'The list of ended sessions')
-    const operations = context.requireOperations()
-    const { diagnosis, partitions } = operations
+    const parts = context.requireParts()
+    const diagnosis = parts.views.diagnosis.records
+    const { partitions } = parts.core
     const filter = search === undefined ? undefined : await filterOf(request, search)
     let page
     if (state !== 'live') page = endedPage(diagnosis, state, { limit, after }, filter)
-    else if (filter === undefined) page = await livePage(operations, limit, after)
-    else page = await searchedPage(operations, { limit, after }, filter)
+    else if (filter === undefined) page = await livePage(parts, limit, after)
+    else page = await searchedPage(parts, { limit, after }, filter)
     const sessions = page.sessions.map((it) =>
       redacted(request, partitions ? withPartitionedCounts(it, partitions) : it),
     )
@@ -67,7 +68,7 @@ async function withAllGroups(
   users: Users,
 ): Promise<SessionDetail> {
   const id = BigInt(detail.id) as SessionId
-  const { partitions } = context.requireOperations()
+  const { partitions } = context.requireParts().core
   if (partitions === undefined) return detail
   const counted = {
     ...detail,
@@ -94,9 +95,9 @@ function registerEnd(app: AdminApp, context: AdminContext): void {
   const config = { access: 'administrator' } as const
   serve(app, 'DELETE /v1/sessions/:id', { config }, async (request, reply) => {
     const id = BigInt(request.params.id) as SessionId
-    const operations = context.requireOperations()
+    const parts = context.requireParts()
     logRequest(context, request, `end session ${formatSessionId(id)}`)
-    await endSession(operations, id, context.config.tickTimeMs)
+    await endSession(parts, id, context.config.tickTimeMs)
     return reply.code(204).send()
   })
 }
@@ -106,10 +107,11 @@ async function sessionDetail(
   context: AdminContext,
   id: SessionId,
 ): Promise<SessionDetail> {
-  const operations = context.requireOperations()
-  const { diagnosis, inspection } = operations
-  const { bySessionId, unaskedServerIds } = await connectionsAfter(operations, id && id - 1n, 1)
-  const live = liveSessionView(operations, id, bySessionId.get(id))
+  const parts = context.requireParts()
+  const diagnosis = parts.views.diagnosis.records
+  const { inspection } = parts.core
+  const { bySessionId, unaskedServerIds } = await connectionsAfter(parts, id && id - 1n, 1)
+  const live = liveSessionView(parts, id, bySessionId.get(id))
   if (live !== undefined)
     return { ...live, ...sessionPaths(request, context, inspection.replica, id), unaskedServerIds }
   requirePastAccess(request, `Session ${formatSessionId(id)} is not live. The record of its end`)

@@ -1,7 +1,7 @@
 /** Asks all members which sessions are connected to them. */
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import type { ConnectedSession } from '@quorate/server/features/diagnosis/member-reports'
+import type { ServerParts } from '@quorate/server/features/index'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
 
@@ -18,7 +18,7 @@ export interface Connections {
 
 /** Includes at least the first `limit` connected sessions whose ID is above `after`. */
 export async function connectionsAfter(
-  operations: ServerOperations,
+  parts: ServerParts,
   after: bigint,
   limit: number,
 ): Promise<Connections> {
@@ -27,11 +27,11 @@ export async function connectionsAfter(
   const unaskedServerIds: number[] = []
   let otherLocalCount = 0
   const ask = async (serverId: number): Promise<void> => {
-    const answer = isUnreachable(operations, serverId)
+    const answer = isUnreachable(parts, serverId)
       ? 'unreachable'
-      : await askMember(operations, serverId, question)
+      : await askMember(parts, serverId, question)
     if (typeof answer === 'string') return void unaskedServerIds.push(serverId)
-    if (serverId !== operations.inspection.serverId) otherLocalCount += answer.localCount
+    if (serverId !== parts.core.inspection.serverId) otherLocalCount += answer.localCount
     for (const session of answer.sessions) {
       const id = BigInt(session.id) as SessionId
       // The connection that a session has left can stay open for a while.
@@ -39,7 +39,7 @@ export async function connectionsAfter(
         bySessionId.set(id, { ...session, serverId })
     }
   }
-  await Promise.all(memberIdsOf(operations).map(ask))
+  await Promise.all(memberIdsOf(parts).map(ask))
   return {
     bySessionId,
     otherLocalCount,

@@ -2,7 +2,7 @@
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ServerParts } from '@quorate/server/features/index'
 import type { Session, SessionPage } from '../contract/sessions.ts'
 import { connectionsAfter } from './session-connections.ts'
 import type { SessionFilter } from './session-search.ts'
@@ -19,23 +19,19 @@ interface Position {
 const searchStepCount = 2_000
 const searchStepsMax = 25
 
-export async function livePage(
-  operations: ServerOperations,
-  limit: number,
-  after = '0',
-): Promise<Page> {
+export async function livePage(parts: ServerParts, limit: number, after = '0'): Promise<Page> {
   const cursor = BigInt(after)
   // One more shows whether there is a next page.
-  const connections = await connectionsAfter(operations, cursor, limit + 1)
+  const connections = await connectionsAfter(parts, cursor, limit + 1)
   const { bySessionId, otherLocalCount, unaskedServerIds } = connections
   const otherLocalIds = [...bySessionId]
-    .filter(([, it]) => it.isLocal && it.serverId !== operations.inspection.serverId)
+    .filter(([, it]) => it.isLocal && it.serverId !== parts.core.inspection.serverId)
     .map(([id]) => id)
-  const ids = liveSessionIds(operations, otherLocalIds)
+  const ids = liveSessionIds(parts, otherLocalIds)
   const start = ids.findIndex((id) => id > cursor)
   const rest = ids.subarray(start === -1 ? ids.length : start)
   const sessions = [...rest.subarray(0, limit)].flatMap(
-    (id) => liveSessionView(operations, id as SessionId, bySessionId.get(id as SessionId)) ?? [],
+    (id) => liveSessionView(parts, id as SessionId, bySessionId.get(id as SessionId)) ?? [],
   )
   const next = rest.length > limit ? formatSessionId(rest[limit - 1] as SessionId) : null
   const total = ids.length - otherLocalIds.length + otherLocalCount
@@ -43,7 +39,7 @@ export async function livePage(
 }
 
 export async function searchedPage(
-  operations: ServerOperations,
+  parts: ServerParts,
   { limit, after = '0' }: Position,
   filter: SessionFilter,
 ): Promise<Page> {
@@ -51,7 +47,7 @@ export async function searchedPage(
   const unasked = new Set<number>()
   let cursor: string | null = '0'
   for (let step = 0; cursor !== null && step < searchStepsMax; step++) {
-    const page: Page = await livePage(operations, searchStepCount, cursor)
+    const page: Page = await livePage(parts, searchStepCount, cursor)
     found.push(...page.sessions.filter(filter.matches))
     for (const id of page.unaskedServerIds ?? []) unasked.add(id)
     cursor = page.next

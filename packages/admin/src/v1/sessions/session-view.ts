@@ -3,7 +3,7 @@ import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
 import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
 import { lastContactOf } from '@quorate/server/features/diagnosis/session-cause'
 import type { EndedSession } from '@quorate/server/features/diagnosis/session-records'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ServerParts } from '@quorate/server/features/index'
 import type { Session } from '../contract/sessions.ts'
 import { electionView, stallView } from '../timeline/timeline-view.ts'
 import { wallTimeOf } from '../timeline/wall-time.ts'
@@ -14,9 +14,11 @@ const eventsMax = 16
 
 /** The global sessions, this server's local ones and those in `connected`, in ascending order. */
 export function liveSessionIds(
-  { inspection: { replica }, diagnosis: { sessions } }: ServerOperations,
+  { core, views }: ServerParts,
   connected: Iterable<SessionId> = [],
 ): BigUint64Array {
+  const { replica } = core.inspection
+  const { sessions } = views.diagnosis.records
   const global = replica.tree.timeoutMsBySession
   const own = Array.from(replica.inspection.connections(), (it) =>
     it.isClosed ? (0n as SessionId) : it.sessionId,
@@ -29,10 +31,11 @@ export function liveSessionIds(
 
 /** Undefined if the session is not live. @param open its connection to any member */
 export function liveSessionView(
-  { diagnosis, inspection }: ServerOperations,
+  { core: { inspection }, views }: ServerParts,
   id: SessionId,
   open: Connection | undefined,
 ): Session | undefined {
+  const diagnosis = views.diagnosis.records
   const { tree } = inspection.replica
   // The session may have ended since its member answered.
   if (open?.isLocal === false && tree.endOf(id) !== undefined) return undefined

@@ -15,7 +15,7 @@ const countMax = 64
 
 /** Oldest first. */
 export function forgottenSubtrees(context: AdminContext, user: Credentials): ForgottenSubtree[] {
-  const { forgotten = [] } = context.requireOperations().inspection.access
+  const { forgotten = [] } = context.requireParts().core.inspection.access
   if (forgotten === 'unreadable') return []
   // The entry without a time stands for those that have expired.
   return forgotten
@@ -37,7 +37,7 @@ export function forgottenSubtrees(context: AdminContext, user: Credentials): For
 function readablePart(context: AdminContext, { identities }: Credentials, path: string): string {
   const { skipAcl, clientSasl } = context.config
   if (skipAcl) return path
-  const { tree } = context.requireOperations().inspection.replica
+  const { tree } = context.requireParts().core.inspection.replica
   const bytes = Buffer.from(`${path}/`)
   let readableEnd = 1
   for (let slashAt = 0; slashAt >= 0; slashAt = bytes.indexOf('/', readableEnd + 1)) {

@@ -27,7 +27,7 @@ export class LargeDeletes {
   }
 
   async refresh(): Promise<unknown> {
-    const { partitions, inspection } = this.#context.requireOperations()
+    const { partitions, inspection } = this.#context.requireParts().core
     const journal = inspection.replica.changeJournal
     this.#runsByGroup.set(0, journal?.deleteRuns() ?? [])
     if (!partitions || !journal || performance.now() - this.#askedAtMs < intervalMs)
@@ -56,7 +56,7 @@ export class LargeDeletes {
 
   shownTo(user: Credentials): LargeDelete[] {
     const { skipAcl, clientSasl } = this.#context.config
-    const { tree, inspection } = this.#context.requireOperations().inspection.replica
+    const { tree, inspection } = this.#context.requireParts().core.inspection.replica
     const allows = (acls: DeleteRun['acls'], perms: number): boolean =>
       user.isAdministrator ||
       skipAcl ||

@@ -1,7 +1,7 @@
 /** Fills the gaps in this server's record of roles from the records of the other members. Only a leader sees every member all the time. */
 import type { Member } from '@quorate/consensus/quorum/member'
-import type { ServerOperations } from '@quorate/server/server-operations'
 import type { RolePeriod } from '@quorate/server/features/diagnosis/role-periods'
+import type { ServerParts } from '@quorate/server/features/index'
 import { askMember } from '../ensemble/ask-member.ts'
 import { MemberPoll } from '../ensemble/member-poll.ts'
 
@@ -22,8 +22,8 @@ const errorMsMax = 50
 export class MemberRoles {
   readonly #poll = new MemberPoll(recordOf)
 
-  refresh(operations: ServerOperations): Promise<void> {
-    return this.#poll.refresh(operations)
+  refresh(parts: ServerParts): Promise<void> {
+    return this.#poll.refresh(parts)
   }
 
   /** What others saw of a member comes before its own record, in which it is never unreachable. */
@@ -40,10 +40,10 @@ export class MemberRoles {
 /** The record of a member that does not answer is kept, and ends when it last answered. */
 async function recordOf(
   { id: serverId }: Member,
-  operations: ServerOperations,
+  parts: ServerParts,
   last: MemberRecord | undefined,
 ): Promise<MemberRecord> {
-  const answer = await askMember(operations, serverId, { type: 'roles' })
+  const answer = await askMember(parts, serverId, { type: 'roles' })
   const atMs = Math.floor(performance.now())
   if (typeof answer === 'string') {
     const periods = last?.periods.map((it) => ({ ...it, toMs: it.toMs ?? last.atMs })) ?? []

@@ -8,7 +8,7 @@ import {
   type TrafficReport,
   type Usage,
 } from '@quorate/replica/admission/traffic-report'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ServerParts } from '@quorate/server/features/index'
 import type { LimitList, Traffic, TrafficQuery, TrafficRates } from '../contract/traffic.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, MemberPoll, memberIdsOf } from '../ensemble/member-poll.ts'
@@ -25,17 +25,17 @@ const question = { type: 'traffic' } as const
 
 export class TrafficPoll {
   readonly #poll = new MemberPoll(
-    async ({ id }, operations) =>
-      isUnreachable(operations, id) ? 'unreachable' : await askMember(operations, id, question),
+    async ({ id }, parts) =>
+      isUnreachable(parts, id) ? 'unreachable' : await askMember(parts, id, question),
     waitMsMax,
   )
 
-  async read(operations: ServerOperations): Promise<Reports> {
-    await this.#poll.refresh(operations)
-    const ownId = operations.inspection.serverId
-    const own = await askMember(operations, ownId, question)
+  async read(parts: ServerParts): Promise<Reports> {
+    await this.#poll.refresh(parts)
+    const ownId = parts.core.inspection.serverId
+    const own = await askMember(parts, ownId, question)
     const unaskedServerIds: number[] = []
-    const reports = memberIdsOf(operations).flatMap((serverId) => {
+    const reports = memberIdsOf(parts).flatMap((serverId) => {
       const report = serverId === ownId ? own : this.#poll.resultOf(serverId, reportAgeMsMax)
       if (typeof report === 'object') return { ...report, serverId }
       unaskedServerIds.push(serverId)

@@ -29,7 +29,7 @@ const stored: StoredSetting<readonly Limit[]> = {
 export function registerTraffic(app: AdminApp, context: AdminContext, users: Users): void {
   const poll = new TrafficPoll()
   serve(app, 'GET /v1/traffic', async (request) => {
-    const reports = await poll.read(context.requireOperations())
+    const reports = await poll.read(context.requireParts())
     const user = requireUser(request)
     const traffic = mayUseWord(request, 'wchp')
       ? await mergedTraffic(reports, request.query, (path) => path)
@@ -52,7 +52,7 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
   const config = { access: 'administrator' } as const
   serve(app, 'GET /v1/limits', { config }, async (request) => {
     const limits = await users.useAsSuperuser(request, (zk) => readSetting(zk, stored))
-    return limitsInUse(limits, await poll.read(context.requireOperations()))
+    return limitsInUse(limits, await poll.read(context.requireParts()))
   })
 
   serve(app, 'PUT /v1/limits', { config }, async (request) => {

@@ -67,7 +67,7 @@ function identityWarning(subject: string, context: AdminContext): string | undef
   if (isSuperuser(subject, context))
     return `${subject} is the superuser, who is exempt from limits.`
   if (scheme === 'user') {
-    const { users } = context.requireOperations().inspection.access.policy.rules
+    const { users } = context.requireParts().core.inspection.access.policy.rules
     return users.some(({ name }) => subject === `user:${name}`)
       ? undefined
       : `There is no ${subject}. Check the name.`

@@ -55,7 +55,7 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
     // The connection is idle during the scan.
     request.raw.socket.setTimeout(request.query.durationMs + answerMsMax)
     const run = async (zk: UserClient) => {
-      const watches = await subtreeWatches(context.requireOperations(), request.query, left.signal)
+      const watches = await subtreeWatches(context.requireParts(), request.query, left.signal)
       return new UsageScan(zk, request.query, watches, left.signal).run()
     }
     return users.use(request, (zk) => sum(() => run(zk), requireUser(request).address))

@@ -1,6 +1,6 @@
 /** Adds up the watches that all members hold in the subtrees of a path. Each member counts a few thousand per question. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import type { ServerOperations } from '@quorate/server/server-operations'
+import type { ServerParts } from '@quorate/server/features/index'
 import type { TreeUsageQuery } from '../contract/tree-usage.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
@@ -19,7 +19,7 @@ const pathBytesMax = 800
 const durationMsMax = 5_000
 
 export async function subtreeWatches(
-  operations: ServerOperations,
+  parts: ServerParts,
   { path, depth }: TreeUsageQuery,
   signal: AbortSignal,
 ): Promise<SubtreeWatches> {
@@ -30,10 +30,9 @@ export async function subtreeWatches(
   const count = async (serverId: number): Promise<unknown> => {
     for (let next = { after: '0', skip: 0 }; !signal.aborted && performance.now() < endsAtMs;) {
       const answer =
-        (isTooLong && serverId !== operations.inspection.serverId) ||
-        isUnreachable(operations, serverId)
+        (isTooLong && serverId !== parts.core.inspection.serverId) || isUnreachable(parts, serverId)
           ? 'unreachable'
-          : await askMember(operations, serverId, { type: 'watch-counts', path, depth, ...next })
+          : await askMember(parts, serverId, { type: 'watch-counts', path, depth, ...next })
       if (typeof answer === 'string') return unaskedServerIds.push(serverId)
       watches.isPartial ||= answer.isPartial
       // An ancestor precedes its descendants, so it never has the lower count.
@@ -47,7 +46,7 @@ export async function subtreeWatches(
     }
     return (watches.isPartial = true)
   }
-  await Promise.all(memberIdsOf(operations).map(count))
+  await Promise.all(memberIdsOf(parts).map(count))
   unaskedServerIds.sort((a, b) => a - b)
   return watches
 }

@@ -17,9 +17,9 @@ export function userClient(
 ): UserClient {
   const transport: Transport = {
     dial(_server, listener) {
-      const operations = context.operations()
-      if (operations !== undefined)
-        return operations.openConnection({ address, certificateName, isAgent }, listener)
+      const parts = context.parts()
+      if (parts !== undefined)
+        return parts.core.clientPort.openConnection({ address, certificateName, isAgent }, listener)
       const refusal = setImmediate(() => listener.closed(new Error('the server is starting')))
       return { send() {}, close: () => clearImmediate(refusal) }
     },

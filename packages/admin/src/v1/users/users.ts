@@ -56,7 +56,7 @@ export class Users {
   }
 
   async #serve<T>(job: () => Promise<T>): Promise<T> {
-    await this.#context.requireOperations().snapshots.catchUp()
+    await this.#context.requireParts().core.snapshots.catchUp()
     if (this.#context.server()?.mode === undefined) {
       const message = 'This server is not serving clients. Retry, or use another server.'
       throw treeError('UNAVAILABLE', message)

@@ -33,10 +33,10 @@ async function start(t: TestContext, directory: string, dataDir: string, lines =
     for (let i = 0; i < count; i++) await zk.create('/n-', 'x', { sequential: true })
   }
   const stop = async (): Promise<void> => {
-    await server.operations.maintenance.drainForStop()
+    await server.parts.views.maintenance.drainForStop()
     await server.stop()
   }
-  return { ...started, backups: server.operations.backups!, write, stop }
+  return { ...started, backups: server.parts.views.backups.schedule!, write, stop }
 }
 
 test('a restart continues the backup, and other data begins a new history', options, async (t) => {
@@ -110,7 +110,7 @@ test('an unusable directory is reported, and used once it works', options, async
   assert.match((await server.log.until('BACKUP_FAILED')).message, /Cannot use .*backups: ENOTDIR/)
   await assert.rejects(server.backups.takeNow(), /ENOTDIR/)
   await server.write()
-  assert.equal(server.server.operations.inspection.health?.notReady, undefined)
+  assert.equal(server.server.parts.core.inspection.health?.notReady, undefined)
   assert.match(server.backups.status.problem!, /ENOTDIR/)
   assert.equal(server.backups.status.last, undefined)
   assert.ok(!server.log.lines.some(({ code }) => code === 'SNAPSHOT_WRITTEN'))
@@ -176,7 +176,7 @@ test('a failure that another member has overcome is not reported again', options
     t,
     `quorate.backup.dir=${directory}\nquorate.backup.interval=6s`,
   )
-  const statusOf = (id: number) => ensemble.server(id).operations!.backups!.status
+  const statusOf = (id: number) => ensemble.server(id).parts!.views.backups.schedule!.status
   const statuses = () => ensemble.running.map(statusOf)
   await ensemble.startAll()
   await until(() => statuses().every(({ last }) => last !== undefined))
@@ -238,7 +238,7 @@ for (const [clock, aheadMs] of Object.entries({ ahead: 3_600_000, behind: -3_600
         ensemble.configure(id, { 'quorate.backup.dir': linkOf(id) })
       }
       const statuses = () =>
-        ensemble.running.map((id) => ensemble.server(id).operations!.backups!.status)
+        ensemble.running.map((id) => ensemble.server(id).parts!.views.backups.schedule!.status)
       const store = Promise.withResolvers<void>()
       const call = Reflect.get(DirectoryProcess.prototype, 'call')
       const reportTo = Reflect.get(BackupSchedule.prototype, 'reportTo')

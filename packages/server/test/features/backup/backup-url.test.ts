@@ -6,7 +6,7 @@ import { startStandalone } from '../../server-fixture.ts'
 it('starts with an unsupported URL, and reports that backups fail', async (t) => {
   const { server, log } = await startStandalone(t, 'quorate.backup.dir=gs://bucket/a')
   await log.until('BACKUP_FAILED')
-  assert.match(server.operations.backups!.status.problem!, /is a URL/)
+  assert.match(server.parts.views.backups.schedule!.status.problem!, /is a URL/)
 })
 
 it('a mistake in the AWS variables gets its own remedy', () => {

@@ -21,7 +21,7 @@ const patient =
 const state = (from: number) => `?quorate/1 {"from":${from},"question":{"type":"state"}}\n`
 
 function maintenanceOf(ensemble: InProcessEnsemble, id: number) {
-  return ensemble.server(id).operations!.maintenance
+  return ensemble.server(id).parts!.views.maintenance
 }
 
 describe('maintenance', { timeout: 60_000, concurrency: true }, () => {
@@ -44,7 +44,7 @@ describe('maintenance', { timeout: 60_000, concurrency: true }, () => {
     assert.deepEqual([from, to, await ensemble.leader()], [leader, follower, follower])
 
     await ensemble.stop(third)
-    await until(() => ensemble.server(to).operations!.inspection.health.failureTolerance === 0)
+    await until(() => ensemble.server(to).parts!.core.inspection.health.failureTolerance === 0)
     await refused(third, /it is not connected/)
     await ensemble.stop(leader)
     await until(() => ensemble.server(4).mode === undefined)
@@ -53,7 +53,7 @@ describe('maintenance', { timeout: 60_000, concurrency: true }, () => {
 
   it('counts weights in the failure tolerance and before a drain', async (t) => {
     const { ensemble, leader } = await startEnsemble(t, `${patient}\ngroup.1=1:2:3\nweight.1=10`)
-    const { health } = ensemble.server(leader).operations!.inspection
+    const { health } = ensemble.server(leader).parts!.core.inspection
     await until(() => ensemble.ids.every((id) => ensemble.server(id).mode !== undefined))
     await until(() => health.failureTolerance === 0)
     assert.match(await fourLetterWord(ensemble.port(leader), 'srvr'), /^Failure tolerance: 0$/m)
@@ -154,7 +154,9 @@ describe('maintenance', { timeout: 60_000, concurrency: true }, () => {
 
   it('drains a standalone server only with force, and answers what it has accepted', async (t) => {
     const { server } = await startStandalone(t, patient)
-    const { maintenance, inspection } = server.operations
+    const { core, views } = server.parts
+    const { maintenance } = views
+    const { inspection } = core
     await assert.rejects(maintenance.transferLeadership(), { code: 'TRANSFER_UNSUPPORTED' })
     await assert.rejects(maintenance.drain(), { code: 'DRAIN_UNSAFE', message: /standalone/ })
     const client = await RawSession.open(server.port)

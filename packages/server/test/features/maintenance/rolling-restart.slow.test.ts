@@ -28,7 +28,7 @@ const partitioned = [
   'quorate.partitions.balanceIntervalMs=100',
 ]
 
-const statusAt = ({ operations }: RunningServer) => operations!.autopilot!.status()
+const statusAt = ({ parts }: RunningServer) => parts!.views.autopilot.autopilot!.status()
 
 async function start(t: TestContext, lines: readonly string[]) {
   const patient = [
@@ -49,7 +49,7 @@ async function start(t: TestContext, lines: readonly string[]) {
 }
 
 async function untilHealthy(ensemble: InProcessEnsemble): Promise<void> {
-  const healths = ensemble.ids.map((id) => ensemble.server(id).operations!.inspection.health)
+  const healths = ensemble.ids.map((id) => ensemble.server(id).parts!.core.inspection.health)
   await until(
     () =>
       healths.every(({ notReady }) => notReady === undefined) &&
@@ -60,7 +60,7 @@ async function untilHealthy(ensemble: InProcessEnsemble): Promise<void> {
 async function restartEach(ensemble: InProcessEnsemble, clients: BusyClients): Promise<void> {
   const leader = await ensemble.leader()
   for (const id of [leader, ...ensemble.ids.filter((each) => each !== leader)]) {
-    const { maintenance } = ensemble.server(id).operations!
+    const { maintenance } = ensemble.server(id).parts!.views
     await maintenance.drainForStop()
     assert.deepEqual([maintenance.status.clientCount, maintenance.status.ledGroups], [0, []])
     await ensemble.stop(id)
@@ -77,7 +77,7 @@ describe('a rolling restart', { timeout: 180_000 }, () => {
       const { ensemble, ports } = await start(t, [`quorate.consensus=${engine}`])
       const clients = await BusyClients.start(t, ports, paths)
       for (const to of ensemble.ids) {
-        await ensemble.server(1).operations!.maintenance.transferLeadership({ to })
+        await ensemble.server(1).parts!.views.maintenance.transferLeadership({ to })
         await untilHealthy(ensemble)
         assert.equal(await ensemble.leader(), to)
       }
@@ -93,7 +93,7 @@ describe('a rolling restart', { timeout: 180_000 }, () => {
       ...saslSwitches,
     ])
     const leader = await ensemble.leader()
-    const { maintenance } = ensemble.server((leader % 3) + 1).operations!
+    const { maintenance } = ensemble.server((leader % 3) + 1).parts!.views
     assert.equal((await maintenance.transferLeadership({ to: leader })).to, leader)
     await restartEach(ensemble, await BusyClients.start(t, ports, paths))
   })
@@ -114,7 +114,9 @@ describe('in a partitioned ensemble', { timeout: 180_000 }, () => {
     await untilHealthy(ensemble)
     await ensemble.stop(((await ensemble.leader()) % 3) + 1)
     const leader = await ensemble.leader()
-    const { inspection, maintenance } = ensemble.server(leader).operations!
+    const { core, views } = ensemble.server(leader).parts!
+    const { inspection } = core
+    const { maintenance } = views
     await until(() => inspection.health.failureTolerance === 0)
     await maintenance.drainForStop()
     assert.ok(!ensemble.log(leader).lines.some(({ code }) => code === 'TRANSFER_STARTED'))
@@ -126,7 +128,7 @@ describe('in a partitioned ensemble', { timeout: 180_000 }, () => {
     await untilHealthy(ensemble)
     const leader = await ensemble.leader()
     const drained = ensemble.ids.find((id) => id !== leader)!
-    const { maintenance } = ensemble.server(drained).operations!
+    const { maintenance } = ensemble.server(drained).parts!.views
     const asked = t.mock.method(PeerQuestions.prototype, 'ask')
     const questionCount = (): number =>
       asked.mock.calls.filter(({ arguments: [serverId] }) => serverId === drained).length
@@ -158,7 +160,7 @@ describe('in a partitioned ensemble', { timeout: 180_000 }, () => {
     await placed(server, ['/t/a'])
     await other.create('/t/a/persistent')
     await owner.create('/t/a/ephemeral', '', 1)
-    const { shedding, partitions } = server.operations!
+    const { shedding, partitions } = server.parts!.core
     const checks = t.mock.method(partitions as PartitionHost, 'ownsEphemerals')
 
     assert.equal(shedding.move(2), 2)
@@ -185,7 +187,7 @@ it(
       ['/a', '/b'],
     )
 
-    const { maintenance } = founder.operations!
+    const { maintenance } = founder.parts!.views
     await maintenance.drain({ force: true })
     await until(() => maintenance.status.state === 'drained')
     await until(() => others.some((server) => statusAt(server).failureTolerance === 1))
@@ -204,7 +206,7 @@ it('a joined cluster keeps its leader in the leader zone', { timeout: 180_000 },
   await until(() =>
     inside.some((each) => each.mode === 'leader' && statusAt(each).failureTolerance === 1),
   )
-  const { maintenance } = inside.find(({ mode }) => mode === 'leader')!.operations!
+  const { maintenance } = inside.find(({ mode }) => mode === 'leader')!.parts!.views
   assert.equal(await maintenance.declinesLeadership(1), true)
   assert.equal(await maintenance.declinesLeadership(1, [1, 2, 3]), true)
   await until(() => founder.mode === 'follower')

@@ -18,8 +18,8 @@ import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 
 it('a draining server closes connections in steps, and refuses clients until it resumes', async (t) => {
   const { server } = await startStandalone(t, 'minSessionTimeout=40000')
-  await using own = agentClient(server.operations)
-  const { shedding, inspection } = server.operations
+  await using own = agentClient(server.parts.core.clientPort)
+  const { shedding, inspection } = server.parts.core
   await own.exists('/')
   for (let i = 0; i < 9; i++) await RawSession.open(server.port)
 
@@ -39,7 +39,7 @@ it('a draining server closes connections in steps, and refuses clients until it 
 
 it('rebalancing closes an idle stock client, but never one that owns an ephemeral node', async (t) => {
   const { server } = await startStandalone(t, 'minSessionTimeout=40000')
-  const { shedding } = server.operations
+  const { shedding } = server.parts.core
   const owners = await Promise.all([0, 1, 2, 3].map(() => RawSession.open(server.port)))
   for (const [index, owner] of owners.entries()) await owner.create(`/${index}`, '', 1)
   const other = await RawSession.open(server.port)
@@ -56,7 +56,7 @@ it('a client that understands notices is moved first, and is closed if it stays 
     t,
     'quorate.silentLeaderLimit=300\nmaxSessionTimeout=30000',
   )
-  const { shedding } = ensemble.server(follower).operations!
+  const { shedding } = ensemble.server(follower).parts!.core
   const stock = await Promise.all([0, 1, 2].map(() => ensemble.client(follower)))
   const client = await RawClient.connect(ensemble.port(follower))
   const response = await client.handshake({ ...newSession(30_000), capabilities: Capability.moves })

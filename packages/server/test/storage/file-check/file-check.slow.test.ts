@@ -95,7 +95,7 @@ async function verify(port: number, count: number): Promise<void> {
 
 async function untilPlaced(server: RunningServer, count: number): Promise<void> {
   const units = Array.from({ length: count }, (_, index) => `/n${index}`)
-  if (server.operations!.partitions !== undefined) await placed(server, units)
+  if (server.parts!.core.partitions !== undefined) await placed(server, units)
 }
 
 async function standalone(t: TestContext, lines: string, dataDir = temporaryDirectory()) {
@@ -134,7 +134,7 @@ for (const [name, [lines, pattern, harm]] of Object.entries(cases))
     const { server, port, rounds, log, dataDir } = await standalone(t, lines)
     const client = await RawSession.open(port)
     await fill(port, 5)
-    await server.operations!.snapshots.take()
+    await server.parts!.core.snapshots.take()
     await fill(port, 10)
     await untilPlaced(server, 10)
     await rounds.run()
@@ -195,7 +195,7 @@ test('data stays unsaved while the log cannot leave its deleted file', limits, a
 test('neither the removal of old logs nor a failed read makes data unsaved', limits, async (t) => {
   const { server, port, rounds, log, dataDir } = await standalone(t, '')
   for (const count of [2, 4, 6]) {
-    await server.operations!.snapshots.take()
+    await server.parts!.core.snapshots.take()
     await fill(port, count)
   }
   remove(`${dataDir}/version-2/log.1`)
@@ -213,7 +213,7 @@ test('neither the removal of old logs nor a failed read makes data unsaved', lim
 test('an idle server sets aside a damaged log that its snapshot covers', limits, async (t) => {
   const { server, port, rounds, log, dataDir } = await standalone(t, '')
   await fill(port, 5)
-  await server.operations!.snapshots.take()
+  await server.parts!.core.snapshots.take()
   await rounds.run()
   assert.match(await fourLetterWord(port, 'mntr'), /file_check_timestamp_seconds\t[1-9]/)
   flip(`${dataDir}/version-2/log.1`)
@@ -248,10 +248,10 @@ async function filledStore(t: TestContext, lines = rocksdb) {
 
 test('a damaged store is restored from its checkpoint', limits, async (t) => {
   const { server, port, rounds, log, dataDir } = await filledStore(t)
-  const { operations } = server
+  const { parts } = server
   damage(`${dataDir}/store/*/db/*.blob`, flip)
   await rounds.run()
-  await until(() => server.operations !== operations)
+  await until(() => server.parts !== parts)
   await verify(port, 100)
   await rounds.run()
   assert.deepEqual(alarmsIn(log), ['FILE_DAMAGED', 'DAMAGE_RESTART', 'STORE_SKIPPED'])
@@ -278,11 +278,11 @@ for (const [name, lines, directory] of [
 ])
   test(`a failed read in ${name} leads to a restart that repairs the store`, limits, async (t) => {
     const { server, port, log, dataDir } = await filledStore(t, lines)
-    const { operations } = server
+    const { parts } = server
     damage(`${dataDir}/${directory}/store/*/db/*.blob`, flip)
     await assert.rejects(verify(port, 100))
     await log.until('DAMAGE_RESTART')
-    await until(() => server.operations !== operations)
+    await until(() => server.parts !== parts)
     await verify(port, 100)
   })
 

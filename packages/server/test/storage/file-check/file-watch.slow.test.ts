@@ -101,7 +101,7 @@ test('old files may be removed, and purges and rolls refuse no write', limits, a
     'snapCount=20\nautopurge.purgeInterval=1s',
   )
   await create(port, '/before')
-  await server.operations!.snapshots.take()
+  await server.parts!.core.snapshots.take()
   await create(port, '/after')
   remove(`${home}/log/version-2/log.1`)
   await inSession(port, async (session) => {

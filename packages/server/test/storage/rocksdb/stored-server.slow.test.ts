@@ -100,7 +100,7 @@ test('mntr and dirs report the cache and the store', limits, async (t) => {
   assert.equal(await value('budget_bytes'), 1_048_576)
   for (const name of ['cache_hits', 'cache_evictions', 'store_memory_bytes', 'store_disk_bytes'])
     assert.ok((await value(name)) > 0, name)
-  const { inspection } = running.server.operations
+  const { inspection } = running.server.parts.core
   assert.ok(
     (await inspection.measureDirectories()).dataDirBytes > (await value('store_disk_bytes')),
   )
@@ -111,7 +111,7 @@ test('a requested snapshot replaces the previous one outside version-2', limits,
   await using running = await start(dataDir, rocksdb)
   for (const path of ['/first', '/second']) {
     await running.zk.create(path, '')
-    const outcome = await running.server.operations.snapshots.take()
+    const outcome = await running.server.parts.core.snapshots.take()
     assert.ok(outcome.type === 'written')
     const files = readdirSync(`${dataDir}/export`).map((name) => `${dataDir}/export/${name}`)
     assert.deepEqual(files, [outcome.path])

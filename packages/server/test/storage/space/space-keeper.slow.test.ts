@@ -65,7 +65,7 @@ async function start(t: TestContext, lines: string, data: Volume) {
   const started = await startStandalone(t, lines, { dataDir: data.directory, machine })
   const client = await RawSession.open(started.port)
   t.after(() => client.abandon())
-  const snapshot = () => started.server.operations.snapshots.take()
+  const snapshot = () => started.server.parts.core.snapshots.take()
   return { ...started, client, snapshot }
 }
 
