@@ -6,19 +6,18 @@ import type { LogLine, LogSink } from '@quorate/server/logging/server-log'
 import type { RoleEnd } from '../../packages/consensus/src/parts/role-life.ts'
 import { RateLimitedLog } from '../../packages/server/src/logging/rate-limited-log.ts'
 
-test('a public sink accepts any code, but the server can write only codes of the table', () => {
+test('the server can write only codes of the table', () => {
   const lines: LogLine[] = []
   const sink: LogSink = { write: (line) => void lines.push(line) }
   const serverLog = new RateLimitedLog(sink, () => 0)
 
-  sink.write({ level: 'info', code: 'APPLICATION_STARTED', message: '' })
   serverLog.write({ level: 'warn', code: 'LEADER_LOST', message: '' })
   // @ts-expect-error the code is not in the table
   serverLog.write({ level: 'warn', code: 'LEADER_MISLAID', message: '' })
 
   assert.deepEqual(
     lines.map(({ code }) => code in logCodes),
-    [false, true, false],
+    [true, false],
   )
 })
 

@@ -3,7 +3,6 @@ import type { HistogramView } from '@quorate/replica/monitoring/histogram'
 import type { AdminConfig } from '@quorate/config/admin/admin-config'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { EffectiveSetting } from '@quorate/config/settings/settings'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ServerParts } from '@quorate/server/features/index'
 import type { RunningServer } from '@quorate/server/lifecycle/running-server'
 import type { LogSink } from '@quorate/server/logging/server-log'
@@ -27,9 +26,9 @@ export interface AdminContext {
   /** Undefined on an embedded server. */
   readonly reloader?: ConfigReloader | undefined
   /** Rate-limited per code. */
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   /** For the lines that only an administrator can cause, and of which none may be dropped. */
-  readonly unlimitedLog: LogSink<LogCode>
+  readonly unlimitedLog: LogSink
   /** Aborted when the admin server stops. */
   readonly closing: AbortSignal
   /** The first call starts the measurement, which wakes the process ten times a second. */

@@ -1,5 +1,4 @@
 import { CodedError } from '@quorate/protocol/platform/coded-error'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 
 /** The errors that any endpoint can return. */
@@ -65,7 +64,7 @@ export class HttpError extends CodedError<string> {
 }
 
 /** Logs an unexpected failure, and returns an error that does not reveal it. */
-export function internalError(cause: unknown, log: LogSink<LogCode>): HttpError {
+export function internalError(cause: unknown, log: LogSink): HttpError {
   const { message, stack } = cause instanceof Error ? cause : new Error(String(cause))
   log.write({
     level: 'error',

@@ -4,7 +4,6 @@ import type { AdminConfig } from '@quorate/config/admin/admin-config'
 import type { MetricsPortConfig } from '@quorate/config/admin/metrics-config'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { EffectiveSetting } from '@quorate/config/settings/settings'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { RunningServer } from '@quorate/server/lifecycle/running-server'
 import { ExitCode, ServerError } from '@quorate/server/lifecycle/server-error'
 import { openHttps } from '@quorate/server/lifecycle/server-security'
@@ -126,7 +125,7 @@ async function openAdminPort(admin: AdminConfig, shared: SharedContext) {
 }
 
 /** @throws ServerError unless the port is the default one, which another server on the same machine may well have */
-function reportUnavailable(admin: AdminConfig, log: LogSink<LogCode>, cause: Error): void {
+function reportUnavailable(admin: AdminConfig, log: LogSink, cause: Error): void {
   const { code = cause.message } = cause as NodeJS.ErrnoException
   const isTaken = code === 'EADDRINUSE'
   const problem = `Cannot open the admin port ${admin.address}:${admin.port} (${isTaken ? 'it is in use' : code}).`
@@ -164,7 +163,7 @@ function measureEventLoopDelays(closing: AbortSignal): HistogramView {
 async function openMetricsPort(
   { address, port }: MetricsPortConfig,
   context: MetricsContext,
-  log: LogSink<LogCode>,
+  log: LogSink,
 ): Promise<{ readonly listener: LazyListener; readonly url: string }> {
   const load = async () => (await import('./metrics/metrics-http.ts')).serveMetrics(context, log)
   const listener = await LazyListener.open({ address, port, log, load }).catch((cause: unknown) => {

@@ -73,7 +73,7 @@ export interface ServicePorts extends ChangePorts {
   txnApplied(lengthBytes: number): void
   /** The reply to a reconfiguration has been built, but not sent yet. */
   reconfigAnswered(connection: ClientConnection): void
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
   /** The store could not be read, and the server has to stop. */
   failed(error: Error): void
 }
@@ -451,7 +451,7 @@ export class ClientService
     this.#options.observer?.sessionEnding(ending, open)
   }
 
-  report(report: ReplicaReport<LogCode>): void {
+  report(report: ReplicaReport): void {
     this.#ports.report(report)
   }
 

@@ -41,4 +41,4 @@ export interface ClientLink {
 }
 
 /** An event for the server's log. */
-export type ReplicaReport<Code extends string = string> = EngineReport<Code>
+export type ReplicaReport = EngineReport

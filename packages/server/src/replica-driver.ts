@@ -34,7 +34,7 @@ export interface ReplicaDriverOptions {
   readonly compose?: ((parts: ServerReplicaParts) => ServerReplica) | undefined
   /** Whether clients may connect while this server leads. Default true. */
   readonly leaderServes?: boolean | undefined
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly ledgerObserver?: LedgerObserver | undefined
   readonly termObserver?: TermObserver | undefined
   /** Called after each event that may have changed the replica's state. */
@@ -156,9 +156,9 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
     this.#options.abortSnapshot()
   }
 
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
   report(level: 'info' | 'warn', code: LogCode, message: string): void
-  report(report: ReplicaReport<LogCode> | 'info' | 'warn', code?: LogCode, message = ''): void {
+  report(report: ReplicaReport | 'info' | 'warn', code?: LogCode, message = ''): void {
     this.#options.log.write(
       typeof report === 'object' ? report : { level: report, code: code!, message },
     )

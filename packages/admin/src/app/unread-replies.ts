@@ -7,7 +7,6 @@
  * 4. An array that several readers wait for counts once.
  */
 import type { Socket } from 'node:net'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 
 const stalledMs = 5_000
@@ -22,14 +21,14 @@ interface Backlog {
 
 export class UnreadReplies {
   readonly #bytesMax: () => number
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   /** The reader that has waited longest comes first. */
   readonly #backlogsByReader = new Map<Reader, Backlog>()
   readonly #known = new WeakSet<Reader>()
   readonly #holdCountByArray = new Map<Uint8Array, number>()
   #bytes = 0
 
-  constructor(bytesMax: () => number, log: LogSink<LogCode>) {
+  constructor(bytesMax: () => number, log: LogSink) {
     this.#bytesMax = bytesMax
     this.#log = log
   }

@@ -4,7 +4,6 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { isWildcardHost } from '@quorate/protocol/peer/host-port'
 import { plainAddress } from '@quorate/client/node/host-resolver'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 import { listeningHost } from '@quorate/server/network/addresses'
 import { isLoopback } from '@quorate/server/monitoring/open-risks'
@@ -20,7 +19,7 @@ export interface LazyListenerOptions {
   readonly address: string
   /** 0: any free port. */
   readonly port: number
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly load: () => Promise<ConnectionHandler>
 }
 

@@ -1,5 +1,4 @@
 /** Serves `metricsProvider.httpPort`, which offers nothing but `/metrics`. */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 import { RateLimiter } from '../access/rate-limiter.ts'
 import { HttpError, internalError } from '../http-error.ts'
@@ -13,7 +12,7 @@ const idleTimeoutMs = 120_000
 const requestsPerSecond = 20
 const burst = 100
 
-export function serveMetrics(context: MetricsContext, log: LogSink<LogCode>): ConnectionHandler {
+export function serveMetrics(context: MetricsContext, log: LogSink): ConnectionHandler {
   const rates = new RateLimiter(requestsPerSecond, burst)
   return httpHandler(idleTimeoutMs, (request, response) => {
     try {

@@ -11,7 +11,6 @@ import {
 } from '@quorate/log/disk/data-directories'
 import { printableText } from '@quorate/log/tools/printable-text'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ConfigNotice } from '@quorate/config/problems/config-problem'
 import type { Directories } from '@quorate/server/storage/log-marker'
 import { realPathOf } from './service-directories.ts'
@@ -49,7 +48,7 @@ function newestIn(directory: string, kind: 'snapshot' | 'log'): DataFile | undef
 export function relativePathWarnings({
   dataDir,
   dataLogDir,
-}: Directories): readonly ConfigNotice<LogCode>[] {
+}: Directories): readonly ConfigNotice[] {
   // A server without data writes snapshot.0. Recovery reports a directory that cannot be read.
   const isEmpty = ifReadable(
     () => !newestIn(dataDir, 'snapshot')?.zxid && newestIn(dataLogDir, 'log') === undefined,

@@ -5,7 +5,6 @@ import type { AdminOptions, RunningAdmin } from '@quorate/admin/start-admin'
 import { ConfigError, type ConfigNotice } from '@quorate/config/problems/config-problem'
 import { resolveState, type ServerConfig, usesHttp } from '@quorate/config/server-config'
 import { readConfigFile } from '@quorate/config/sources/config-text'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { RunningServer } from '@quorate/server/lifecycle/running-server'
 import { ExitCode, ServerError } from '@quorate/server/lifecycle/server-error'
 import { startServer } from '@quorate/server/lifecycle/start-server'
@@ -64,7 +63,7 @@ async function work(options: ServerArguments, messages: Messages): Promise<numbe
 }
 
 /** @throws ConfigError */
-function serviceWarnings(config: ServerConfig): readonly ConfigNotice<LogCode>[] {
+function serviceWarnings(config: ServerConfig): readonly ConfigNotice[] {
   const service = currentService(process.env)
   if (service === undefined) return []
   const relative = service.isOwnService ? relativePathWarnings(config) : []
@@ -92,16 +91,15 @@ async function serve(
   { warn }: Messages,
 ): Promise<number> {
   const { notices, settings } = state
-  const output = new ServerLog(config.logLevel, {
+  const log = new ServerLog(config.logLevel, {
     format: config.logFormat,
     isJournal: writesToJournal(),
   })
-  const log: ServerLog<LogCode> = output
   const reloader = new ConfigReloader(state, reader, log, prepareReload)
   reloader.follow(({ logLevel }) => log.setLevel(logLevel))
   serveLocalReloads(reloader)
   process.on('SIGQUIT', () => reportQuit(log))
-  for (const { level, code, message } of notices) output.write({ level, code, message })
+  for (const { level, code, message } of notices) log.write({ level, code, message })
   let running: Running
   try {
     const started = await Promise.race([start({ config, settings, log, reloader }), asked])
@@ -127,7 +125,7 @@ async function serve(
 function reportServing(
   server: RunningServer,
   config: AdminOptions['config'],
-  log: ServerLog<LogCode>,
+  log: ServerLog,
 ): void {
   const { address, port, securePort } = server
   const secure = securePort === undefined ? '' : ` TLS is on port ${securePort}.`
@@ -179,7 +177,7 @@ async function start(options: AdminOptions): Promise<Running> {
 }
 
 /** Flushes the log, and forces an exit if the process is still running after `endsWithinMs`. */
-async function flush(log: ServerLog<LogCode>, exitCode: number): Promise<void> {
+async function flush(log: ServerLog, exitCode: number): Promise<void> {
   setTimeout(() => exitAtOnce(exitCode), endsWithinMs).unref()
   await log.flush()
 }
@@ -223,14 +221,14 @@ function stopRequest(stopsWithStdin: boolean): Promise<string> {
 }
 
 /** Operators send SIGQUIT to Apache ZooKeeper to get a thread dump, and do not expect it to stop the server. */
-function reportQuit(log: ServerLog<LogCode>): void {
+function reportQuit(log: ServerLog): void {
   const message =
     'SIGQUIT was ignored. Quorate has no Java thread dump. To stop the server, send SIGTERM.'
   log.write({ level: 'warn', code: 'SIGNAL_IGNORED', message })
 }
 
 /** Exits during startup, as with kill -9. No client is served yet and recovery may take long; the next start recovers as after a crash. */
-async function exitDuringStartup(signal: string, log: ServerLog<LogCode>): Promise<never> {
+async function exitDuringStartup(signal: string, log: ServerLog): Promise<never> {
   const message = `Received ${signal} during startup. Stopping.`
   log.write({ level: 'info', code: 'SERVER_STOPPING', message })
   await flush(log, ExitCode.finished)
@@ -241,7 +239,7 @@ async function exitDuringStartup(signal: string, log: ServerLog<LogCode>): Promi
 async function untilStopped(
   { server, admin }: Running,
   asked: Promise<string>,
-  log: ServerLog<LogCode>,
+  log: ServerLog,
 ): Promise<number> {
   let ended = await Promise.race([asked, server.failure, server.removed ?? asked])
   if (typeof ended === 'string') {

@@ -7,7 +7,6 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { printableText } from '@quorate/log/tools/printable-text'
 import { ConfigError, type ConfigNotice } from '@quorate/config/problems/config-problem'
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { isBucketUrl } from '@quorate/config/storage/bucket-url'
 
 export interface ServiceView {
@@ -46,7 +45,7 @@ function readMountTable(): string {
 export function checkServiceDirectories(
   { dataDir, dataLogDir, backup, audit }: ServerConfig,
   service: ServiceView,
-): readonly ConfigNotice<LogCode>[] {
+): readonly ConfigNotice[] {
   const messages: string[] = []
   const data = { dataDir, ...(dataLogDir !== dataDir && { dataLogDir }) }
   for (const [key, path] of Object.entries(data)) {

@@ -1,7 +1,6 @@
 /** What a server tells systemd, and how it recognises the journal. */
 import { fstatSync } from 'node:fs'
 import { printableText } from '@quorate/log/tools/printable-text'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/server/logging/server-log'
 import { loadLibc } from '@quorate/server/platform/libc'
 
@@ -24,7 +23,7 @@ export function notifyFailure(message: string): void {
 }
 
 /** Lets `systemctl start` return. Never rejects. */
-export async function notifyReady(log: LogSink<LogCode>): Promise<void> {
+export async function notifyReady(log: LogSink): Promise<void> {
   if (notify(ready)) return
   // This is the second choice, because systemd before 246 can miss the message of a process that has ended.
   const { execFile } = await import('node:child_process')

@@ -14,7 +14,6 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { parseJson } from '../json-shapes.ts'
@@ -35,7 +34,7 @@ export interface ProofGatePorts {
   readonly clock: Pick<Clock, 'after'>
   readonly timeoutMs: number
   /** Should be rate-limited, because anybody can cause its events. */
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly proofFailed?: (reason: keyof typeof reasons, address: string | undefined) => void
 }
 

@@ -5,7 +5,6 @@
  * 2. A link without a proof never lifts the requirement. It only makes this member check whether the operator has done so.
  */
 import type { DialListener } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 import type { MemberServicePorts } from '../join/member-service.ts'
 import { ProofGate, type ProofGatePorts } from './proof-gate.ts'
@@ -40,12 +39,12 @@ const hangUp: DialListener = {
 export class ProofWatch {
   readonly #policy: ProofPolicy
   readonly #store: ProofStore
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   #links: (LinkPorts & { readonly gate: ProofGate }) | undefined
   #saved: StoredProof | undefined
   #nextCall = { atMs: 0, delayMs: intervalMs }
 
-  constructor(policy: ProofPolicy, store: ProofStore, log: LogSink<LogCode>) {
+  constructor(policy: ProofPolicy, store: ProofStore, log: LogSink) {
     this.#policy = policy
     this.#store = store
     this.#log = log

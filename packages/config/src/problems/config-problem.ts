@@ -1,6 +1,7 @@
 /** Errors and warnings about a configuration. */
 import { CodedError, recogniseCopies } from '@quorate/protocol/platform/coded-error'
 import { withoutSecrets } from './secrets.ts'
+import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 /** Where a value came from. */
 export interface ValueSource {
@@ -46,10 +47,10 @@ export class ConfigError extends CodedError<ConfigErrorCode> {
 }
 
 /** A finding that does not prevent the start. */
-export interface ConfigNotice<Code extends string = string> {
+export interface ConfigNotice {
   readonly level: 'info' | 'warn'
-  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
-  readonly code: Code
+  /** A stable identifier. */
+  readonly code: LogCode
   readonly message: string
 }
 

@@ -37,7 +37,7 @@ export interface EffectiveSetting {
 }
 
 export class Settings {
-  readonly notices: ConfigNotice<LogCode>[] = []
+  readonly notices: ConfigNotice[] = []
   /** Every -D option, whether or not it sets a key. */
   readonly systemProperties: Map<string, string> = new Map()
   /** Every assignment, in ascending order of precedence. */
@@ -161,7 +161,7 @@ export class Settings {
   }
 
   /** Adds a notice once, however often its key is read. */
-  notice({ level, code, message }: ConfigNotice<LogCode>): void {
+  notice({ level, code, message }: ConfigNotice): void {
     if (this.#messages.has(message)) return
     this.#messages.add(message)
     this.notices.push({ level, code, message: printable(message) })

@@ -4,7 +4,6 @@
  */
 import { globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import {
   ConfigError,
@@ -46,7 +45,7 @@ export class EnvironmentFiles {
   readonly conditionalAssignments: Assignment[] = []
   /** The last change of each variable. The value is {@link unknownText} after `unset` and under a condition. */
   readonly changeByVariable: Map<string, Assignment> = new Map()
-  readonly notices: ConfigNotice<LogCode>[] = []
+  readonly notices: ConfigNotice[] = []
   readonly #optionVariables: ReadonlySet<string>
   readonly #readFile: ReadFile
   readonly #unevaluated = new UnevaluatedOptions()

@@ -1,6 +1,5 @@
 /** Finds the monitoring that depends on a JVM, and so ends when Quorate replaces Apache ZooKeeper. */
 import { basename } from 'node:path'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ConfigNotice } from '../problems/config-problem.ts'
 import { unknownText } from './shell-syntax.ts'
 
@@ -15,7 +14,7 @@ const garbageLog = 'the garbage collection log'
 export function monitoringNotices(
   options: readonly JvmOption[],
   variables: ReadonlyMap<string, string>,
-): readonly ConfigNotice<LogCode>[] {
+): readonly ConfigNotice[] {
   const originByFacility = new Map(jmxVariablesIn(variables).map((name) => ['JMX', name]))
   for (const { text, origin } of options) {
     const facility = facilityOf(text)

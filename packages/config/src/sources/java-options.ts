@@ -1,6 +1,5 @@
 /** Collects system properties from every place where the start scripts of ZooKeeper and Kafka, and the JVM itself, look for them. */
 import { dirname, join, resolve } from 'node:path'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ConfigError, type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import {
   type OptionWord,
@@ -32,7 +31,7 @@ export interface JavaOptions {
   /** Those in JVMFLAGS or SERVER_JVMFLAGS of the process that are lost because an environment file replaces the variable. */
   readonly discarded: readonly SystemProperty[]
   readonly unevaluated: readonly UnevaluatedOption[]
-  readonly notices: readonly ConfigNotice<LogCode>[]
+  readonly notices: readonly ConfigNotice[]
 }
 
 /**
@@ -118,7 +117,7 @@ function environmentFilesIn(directory: string): readonly string[] {
   return [debian!, ...debianDefaults, ...apache]
 }
 
-function imageNotices(environment: Environment): readonly ConfigNotice<LogCode>[] {
+function imageNotices(environment: Environment): readonly ConfigNotice[] {
   const names = Object.keys(environment).filter((name) => imageVariable.test(name))
   if (names.length === 0) return []
   const message = `The server does not read the variables of ZooKeeper container images: ${names.toSorted().join(', ')}. Put these settings in zoo.cfg. The default command of Quorate's image accepts them.`
@@ -126,7 +125,7 @@ function imageNotices(environment: Environment): readonly ConfigNotice<LogCode>[
 }
 
 class PropertyFinder {
-  readonly notices: ConfigNotice<LogCode>[] = []
+  readonly notices: ConfigNotice[] = []
   /** Every option that {@link find} has seen, whether or not it is a property. */
   readonly options: JvmOption[] = []
   readonly #environment: Environment

@@ -3,7 +3,6 @@
  * expands no variable. It also accepts lines that a shell would not, and those keep their meaning here. See ADR 75.
  */
 import { resolve } from 'node:path'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ConfigError, type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import { type ReadFile, readTextFile } from './config-text.ts'
 import { EnvironmentFiles } from './environment-files.ts'
@@ -23,7 +22,7 @@ const plainAssignment = new RegExp(
 export interface ServiceDefaults {
   readonly environment: Environment
   readonly unevaluated: readonly UnevaluatedOption[]
-  readonly notices: readonly ConfigNotice<LogCode>[]
+  readonly notices: readonly ConfigNotice[]
 }
 
 /** The variables that configure a server. The file counts under Quorate's unit, and for that unit's usual zoo.cfg. */

@@ -4,7 +4,6 @@
  * 1. A variable that the process already has keeps its value. The server only adds those that are missing.
  * 2. No message contains a value.
  */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import type { Assignment } from './environment-files.ts'
 import { type Environment, optionVariables } from './java-options.ts'
@@ -29,9 +28,9 @@ export function applyServiceVariables(
   file: DefaultsFile,
   given: Environment,
   isInUnit: boolean,
-): { readonly added: Environment; readonly notices: readonly ConfigNotice<LogCode>[] } {
+): { readonly added: Environment; readonly notices: readonly ConfigNotice[] } {
   const added = new Map<string, string>()
-  const notices: ConfigNotice<LogCode>[] = []
+  const notices: ConfigNotice[] = []
   for (const { variable, value, source } of file.changes) {
     const passed = file.passed.get(variable)
     const isJavaOption = optionVariables.some((it) => it === variable)
@@ -87,6 +86,6 @@ function mistakeIn(line: string, { lines, changes, passed }: DefaultsFile): stri
   return undefined
 }
 
-function warning(message: string): ConfigNotice<LogCode> {
+function warning(message: string): ConfigNotice {
   return { level: 'warn', code: 'CONFIG_SOURCE_SKIPPED', message }
 }

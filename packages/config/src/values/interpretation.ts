@@ -17,7 +17,7 @@ import { bareValue } from './value-decoration.ts'
 export interface Interpretation {
   /** Undefined: the default applies. */
   readonly value: ConfigValue | undefined
-  readonly notice?: ConfigNotice<LogCode> | undefined
+  readonly notice?: ConfigNotice | undefined
   /** Set if the server must not start. */
   readonly problem?: string
 }
@@ -52,7 +52,7 @@ export function interpret(setting: RawSetting): Interpretation {
   }
 }
 
-export function decorationNotice(setting: RawSetting, decoration: string): ConfigNotice<LogCode> {
+export function decorationNotice(setting: RawSetting, decoration: string): ConfigNotice {
   return warning(
     'CONFIG_VALUE_CLEANED',
     `${describeSetting(setting)} was read without ${decoration}, which Apache ZooKeeper treats as part of the value. Write the value alone.`,
@@ -68,7 +68,7 @@ function fallbackOf({ key, value: raw }: RawSetting): ConfigValue | undefined {
   return raisedKeys.has(name) || (name === 'jute.maxbuffer' && value > 0) ? kind.min : undefined
 }
 
-function differenceOf(setting: RawSetting, value: ConfigValue): ConfigNotice<LogCode> | undefined {
+function differenceOf(setting: RawSetting, value: ConfigValue): ConfigNotice | undefined {
   const { key, channel, apacheIgnores } = setting
   const found = describeSetting(setting)
   if (apacheIgnores !== undefined) {
@@ -89,6 +89,6 @@ function differenceOf(setting: RawSetting, value: ConfigValue): ConfigNotice<Log
   )
 }
 
-function warning(code: LogCode, message: string): ConfigNotice<LogCode> {
+function warning(code: LogCode, message: string): ConfigNotice {
   return { level: 'warn', code, message }
 }

@@ -8,7 +8,6 @@ import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { HostPort } from '@quorate/protocol/peer/host-port'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogLine } from '@quorate/protocol/log-codes/log-sink'
 import type { Membership } from '../quorum/membership.ts'
 import type { PeerPort } from './engine.ts'
@@ -148,7 +147,7 @@ export interface MembershipStore {
 }
 
 /** An event for the server's log. */
-export interface EngineReport<Code extends string = string> extends LogLine<Code> {
+export interface EngineReport extends LogLine {
   readonly level: 'debug' | 'info' | 'warn' | 'error'
 }
 
@@ -169,7 +168,7 @@ export interface EnginePorts {
     listener: DialListener,
     addresses: readonly HostPort[],
   ): Dialling
-  report(report: EngineReport<LogCode>): void
+  report(report: EngineReport): void
   /** Returns a number in [0, 1). Seeded in simulation; in production it must differ between processes. */
   random(): number
   /** Whether the transaction `bytes[start, end)` can be parsed. An engine asks before it logs one from a peer. */

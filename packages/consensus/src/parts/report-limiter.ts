@@ -15,7 +15,7 @@ export class ReportLimiter {
     this.#ports = ports
   }
 
-  report(report: EngineReport<LogCode>): void {
+  report(report: EngineReport): void {
     const { nowMs } = this.#ports.clock
     if (nowMs - this.#sinceMs >= intervalMs) {
       this.#sinceMs = nowMs

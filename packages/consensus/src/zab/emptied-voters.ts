@@ -9,9 +9,9 @@
 import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { type Notification, PeerState } from '@quorate/protocol/peer/notification'
 import { epochOf } from '@quorate/protocol/txn/zxid'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { isMember } from '../parts/peers/peer-limits.ts'
-import type { ZabPorts, ZabReport } from './zab-ports.ts'
+import type { ZabPorts } from './zab-ports.ts'
+import type { EngineReport } from '../engine/engine-ports.ts'
 
 type Ports = Pick<ZabPorts, 'ledger' | 'memberships'>
 
@@ -82,7 +82,7 @@ export class DamagedPeers {
   }
 }
 
-export function waitingForVoters(serverIds: readonly number[]): ZabReport<LogCode> {
+export function waitingForVoters(serverIds: readonly number[]): EngineReport {
   return {
     level: 'error',
     code: 'VOTER_EMPTIED',

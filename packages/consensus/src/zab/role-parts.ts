@@ -1,5 +1,4 @@
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '../quorum/membership.ts'
 import type { GrantGate } from '../parts/peers/grant-gate.ts'
 import type { RivalGate } from '../parts/peers/rival-gate.ts'
@@ -13,7 +12,7 @@ import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 /** The dependencies and callbacks that the engine gives to a role. */
 export interface RoleParts {
   readonly options: ZabOptions
-  readonly ports: ZabPorts<LogCode>
+  readonly ports: ZabPorts
   readonly window: ProposalWindow
   readonly logSync: LogSync
   readonly grants: GrantGate

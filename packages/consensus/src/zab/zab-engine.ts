@@ -10,7 +10,6 @@ import { type Notification, PeerState } from '@quorate/protocol/peer/notificatio
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { FastLeaderElection } from './election/fast-leader-election.ts'
 import type { ElectionState } from './election/vote.ts'
 import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
@@ -48,7 +47,7 @@ import { waitingToJoin } from '../parts/catch-up/waiting-to-join.ts'
 import type { RoleParts } from './role-parts.ts'
 import { TransferWatch } from './transfer-watch.ts'
 import type { LedgerConflict, LearnerStatus, LearnerView } from '../engine/engine.ts'
-import type { ZabOptions, ZabPorts, ZabReport } from './zab-ports.ts'
+import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 import { electionRestarted, leaderAvoided } from './zab-reports.ts'
 
 /** How long a leader that has handed over votes only for others: longer than an election, but short in case no other server can lead. */
@@ -59,7 +58,7 @@ const announcementDelayMs = 1_000
 
 export class ZabEngine {
   readonly #options: ZabOptions
-  readonly #ports: ZabPorts<LogCode>
+  readonly #ports: ZabPorts
   readonly #window: ProposalWindow
   readonly #logSync: LogSync
   readonly #election: FastLeaderElection
@@ -129,7 +128,7 @@ export class ZabEngine {
       memberships,
       transport,
       clock,
-      report: (report) => this.#reports.report(report as ZabReport<LogCode>),
+      report: (report) => this.#reports.report(report),
       host: {
         decided: (state, vote) => this.#begin(state, vote.leader),
         voterLeft: (serverId, isElected) => {

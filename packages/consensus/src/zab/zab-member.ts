@@ -7,9 +7,8 @@ import type {
   PeerPort,
 } from '../engine/engine.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'
-import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
+import type { EnginePorts } from '../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { engineMismatch, refusingOtherEngines } from '../parts/peers/engine-greeting.ts'
 import { isMember, refuseLink } from '../parts/peers/peer-limits.ts'
 import type { Membership } from '../quorum/membership.ts'
@@ -46,7 +45,7 @@ export class ZabMember implements Engine {
       host: ports.host,
       dial: (serverId, listener) => dial('quorum', serverId, listener, []),
       dialMaster: (serverId, listener) => ports.dial('observer-master', serverId, listener, []),
-      report: (report) => ports.report(report as EngineReport<LogCode>),
+      report: (report) => ports.report(report),
       isWellFormed: ports.isWellFormed,
     }
     this.#zab = new ZabEngine(options, zabPorts, reachLimit)
@@ -148,7 +147,7 @@ export class ZabMember implements Engine {
       },
       unreachable: (id) => this.#zab.voterUnreachable(id),
       lost: (id) => this.#zab.voterDisconnected(id),
-      report: (report) => this.#reports.report(report as EngineReport<LogCode>),
+      report: (report) => this.#reports.report(report),
     })
   }
 }

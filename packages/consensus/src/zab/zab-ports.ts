@@ -27,9 +27,7 @@ export interface ElectionTransport {
   restart(): void
 }
 
-export type ZabReport<Code extends string = string> = EngineReport<Code>
-
-export interface ZabPorts<Code extends string = string> {
+export interface ZabPorts {
   readonly clock: Clock
   readonly ledger: ZabLedger
   readonly memberships: MembershipStore
@@ -39,7 +37,7 @@ export interface ZabPorts<Code extends string = string> {
   dial(serverId: number, listener: DialListener): Dialling
   /** Connects to a server's observer master port. */
   dialMaster(serverId: number, listener: DialListener): Dialling
-  report(report: ZabReport<Code>): void
+  report(report: EngineReport): void
   /** See {@link EnginePorts.isWellFormed}. */
   readonly isWellFormed: EnginePorts['isWellFormed']
 }

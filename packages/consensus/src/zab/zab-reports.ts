@@ -1,7 +1,6 @@
 /** The log events of Zab's election and of a learner's synchronisation. */
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
-import type { ZabReport } from './zab-ports.ts'
+import type { EngineReport } from '../engine/engine-ports.ts'
 
 /** The server that a learner is connected to, which is the leader or an observer master. */
 interface Source {
@@ -9,7 +8,7 @@ interface Source {
   readonly leaderId: number
 }
 
-export function notificationIgnored(serverId: number, reason: string): ZabReport<LogCode> {
+export function notificationIgnored(serverId: number, reason: string): EngineReport {
   return {
     level: 'warn',
     code: 'NOTIFICATION_IGNORED',
@@ -18,18 +17,18 @@ export function notificationIgnored(serverId: number, reason: string): ZabReport
   }
 }
 
-export function leaderAvoided(serverId: number, isSelf: boolean): ZabReport<LogCode> {
+export function leaderAvoided(serverId: number, isSelf: boolean): EngineReport {
   const message = isSelf
     ? 'This server was elected but could not form a quorum. It will vote for another server. Check that the other servers can reach its quorum port.'
     : `Server ${serverId} was elected but did not accept this server as a follower. This server will vote for another one. Check that the quorum port of server ${serverId} is reachable.`
   return { level: 'warn', code: 'LEADER_AVOIDED', message, fields: { serverId } }
 }
 
-export function electionRestarted(reason: string): ZabReport<LogCode> {
+export function electionRestarted(reason: string): EngineReport {
   return { level: 'warn', code: 'EPOCH_BEHIND', message: `restarting the election: ${reason}` }
 }
 
-export function synchronising(source: Source, kind: string, zxid: Zxid): ZabReport<LogCode> {
+export function synchronising(source: Source, kind: string, zxid: Zxid): EngineReport {
   return {
     level: 'info',
     code: 'SYNCHRONISING',
@@ -38,7 +37,7 @@ export function synchronising(source: Source, kind: string, zxid: Zxid): ZabRepo
   }
 }
 
-export function servedByMaster(source: Source): ZabReport<LogCode> {
+export function servedByMaster(source: Source): EngineReport {
   return {
     level: 'info',
     code: 'OBSERVER_MASTER',

@@ -5,14 +5,15 @@
 import type { EngineName, PeerPort } from '../../src/engine/engine.ts'
 import type { Proposal, Term } from '../../src/engine/terms.ts'
 import type { Membership } from '../../src/quorum/membership.ts'
-import type { ZabOptions, ZabReport } from '../../src/zab/zab-ports.ts'
+import type { ZabOptions } from '../../src/zab/zab-ports.ts'
 import { setProbeListener } from '@quorate/protocol/platform/code-probes'
 import { MemoryServer } from './memory-server.ts'
 import { MemoryLedger } from './memory-ledger.ts'
 import { MemoryNetwork } from './memory-network.ts'
+import type { EngineReport } from '../../src/engine/engine-ports.ts'
 
 export interface EnsembleObserver {
-  reported?(serverId: number, report: ZabReport): void
+  reported?(serverId: number, report: EngineReport): void
   /** Bytes were written to the connection with this number. */
   sent?(from: number, to: number, bytes: Uint8Array, connection: number): void
   /** A disk operation has completed. */
@@ -47,7 +48,7 @@ export class MemoryEnsemble extends MemoryNetwork<MemoryServer> {
   /** Connections made so far. */
   connectionCount = 0
   /** The log events of all servers. */
-  readonly reports: (ZabReport & { readonly serverId: number })[] = []
+  readonly reports: (EngineReport & { readonly serverId: number })[] = []
   /** Every link to these servers reports megabytes of queued output. */
   readonly congested = new Set<number>()
   /** Servers whose quorum port does not work, although their election port does. */

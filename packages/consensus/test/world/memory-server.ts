@@ -1,7 +1,7 @@
 /** One server of a `MemoryEnsemble`: an engine, its ledger in memory, and a replica that only records the engine's calls. */
 import { createEngine } from '../../src/create-engine.ts'
 import { engineDefaults } from '../../src/engine/engine-options.ts'
-import type { EnginePorts } from '../../src/engine/engine-ports.ts'
+import type { EngineReport, EnginePorts } from '../../src/engine/engine-ports.ts'
 import type { Engine, EngineName } from '../../src/engine/engine.ts'
 import type {
   Dialling,
@@ -21,7 +21,7 @@ import type {
 } from '../../src/engine/terms.ts'
 import type { Membership } from '../../src/quorum/membership.ts'
 import { ZabEngine } from '../../src/zab/zab-engine.ts'
-import { zabDefaults, type ZabOptions, type ZabReport } from '../../src/zab/zab-ports.ts'
+import { zabDefaults, type ZabOptions } from '../../src/zab/zab-ports.ts'
 import type { Notification } from '@quorate/protocol/peer/notification'
 import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
@@ -329,7 +329,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
     return { ...host, deliver }
   }
 
-  #report(report: ZabReport): void {
+  #report(report: EngineReport): void {
     this.#world.reports.push({ ...report, serverId: this.id })
     this.#world.observer.reported?.(this.id, report)
   }

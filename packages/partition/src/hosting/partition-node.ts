@@ -15,7 +15,6 @@ import type { Role } from '@quorate/consensus/engine/terms'
 import { rootHealthOf } from '@quorate/consensus/quorum/health'
 import { progressLimitMs } from '@quorate/consensus/quorum/progress-watch'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import type { ServerDriver } from '@quorate/replica/composition/server-driver'
 import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import type { AccessPolicy } from '@quorate/replica/access/access-policy'
 import type { Tree } from '@quorate/tree/tree'
@@ -340,7 +339,7 @@ export class PartitionNode {
     this.placement.refresh()
     const problem = this.#problem()
     if (problem !== undefined) {
-      const driver: ServerDriver = this.#parts.root.driver
+      const { driver } = this.#parts.root
       return driver.failed(problem)
     }
     if (this.#role === 'leading' && this.#controller === undefined) this.#startController()

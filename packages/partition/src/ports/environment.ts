@@ -1,6 +1,5 @@
 /** Time and logging, from the server or the simulator. */
 import type { Clock } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ReplicaReport } from '@quorate/replica/driver-port'
 
 export interface Environment {
@@ -12,5 +11,5 @@ export interface Environment {
   defer(run: () => void): void
   /** A number in [0, 1). */
   random(): number
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
 }

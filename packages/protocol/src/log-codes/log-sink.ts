@@ -1,16 +1,18 @@
 /** A log event, and the interface that receives it. */
+import type { LogCode } from './log-codes.ts'
+
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal'
 
-export interface LogLine<Code extends string = string> {
+export interface LogLine {
   readonly level: LogLevel
-  /** A stable identifier, such as LEARNER_LEFT. Quorate itself uses only the codes of `LogCode`. */
-  readonly code: Code
+  /** A stable identifier, such as LEARNER_LEFT. */
+  readonly code: LogCode
   /** Says what was found, what was expected and what to do. */
   readonly message: string
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
 /** Receives the server's log events. */
-export interface LogSink<Code extends string = string> {
-  write(line: LogLine<Code>): void
+export interface LogSink {
+  write(line: LogLine): void
 }

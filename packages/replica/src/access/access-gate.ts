@@ -8,7 +8,6 @@
  * 4. An event without a grant is held. Once the client may see it, it gets the event or is disconnected before any further reply.
  * 5. Held events, and watches that were restored without a grant, are bounded for all connections together.
  */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
@@ -37,7 +36,7 @@ export interface GatePorts {
   readonly clock: WindowClock
   /** A group of a partitioned ensemble has none, because the gateways check its clients. */
   readonly accessPolicy: (() => AccessPolicy) | undefined
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
 }
 
 const configPathBytes = utf8Encode(configPath)

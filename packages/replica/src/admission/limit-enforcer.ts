@@ -7,7 +7,6 @@
  * 3. A limit that only reports changes nothing for any request.
  * 4. A request without a grant uses only the rates of its client's own identity and address.
  */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32, spanEquals } from '@quorate/protocol/jute/bytes'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'
@@ -25,7 +24,7 @@ import type { AdmissionCounters } from './traffic-report.ts'
 export interface EnforcerPorts {
   readonly clock: { readonly nowMs: number }
   readonly counters: AdmissionCounters
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
 }
 
 const briefWaitMsMax = 1_000

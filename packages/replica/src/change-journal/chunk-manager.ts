@@ -5,7 +5,6 @@
  * 2. The open chunk is written before a segment is removed, so that the files also keep that position.
  * 3. A loss of changes that the limits would have retained is reported.
  */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { ReplicaReport } from '../driver-port.ts'
@@ -32,7 +31,7 @@ import { SegmentFiles } from './segment-files.ts'
 export interface JournalDriver {
   readonly monotonicMs: number
   readonly wallMs: number
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
 }
 
 export interface ChunkManagerParts {

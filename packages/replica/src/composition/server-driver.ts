@@ -48,7 +48,7 @@ export interface TermObserver {
 }
 
 /** What every replica needs of its driver. */
-export interface ServerDriver<Code extends string = string> {
+export interface ServerDriver {
   readonly termObserver: TermObserver | undefined
   readonly ledgerObserver: LedgerObserver | undefined
   /** Whole milliseconds on a clock that is not tied to the time of day. */
@@ -70,7 +70,7 @@ export interface ServerDriver<Code extends string = string> {
   writeSnapshot(image: SnapshotImage, ended: () => void): void
   /** Abandons the snapshot being written, if there is one. Its `ended` is not called. */
   abortSnapshot(): void
-  report(report: ReplicaReport<Code>): void
+  report(report: ReplicaReport): void
   /** The replica cannot continue, and the server has to stop. */
   failed(error: Error): void
 }

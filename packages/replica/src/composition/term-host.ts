@@ -15,7 +15,6 @@ import type {
   Proposal,
   Term,
 } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ApachePresence } from '@quorate/consensus/engine/engine'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
@@ -48,7 +47,7 @@ import { HookedLeaderHost, HookedLearnerHost, type TermHooks } from './term-hook
 
 export interface TermHostParts {
   readonly options: ReplicaOptions
-  readonly driver: ServerDriver<LogCode>
+  readonly driver: ServerDriver
   readonly deploy: (terms: TermHost) => Deployment
   /** Undefined on a standalone server. */
   readonly peers?: PeerDriver | undefined
@@ -61,7 +60,7 @@ export interface TermHostParts {
 
 export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly options: ReplicaOptions
-  readonly driver: ServerDriver<LogCode>
+  readonly driver: ServerDriver
   readonly deployment: Deployment
   readonly changePeers: ChangePeers
   /** Undefined if digests are turned off, or there are no members to ask. */
@@ -425,7 +424,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     })
   }
 
-  report(report: ReplicaReport<LogCode>): void {
+  report(report: ReplicaReport): void {
     this.driver.report(report)
   }
 

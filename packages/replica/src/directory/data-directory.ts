@@ -28,10 +28,7 @@ import type { ServerDriver } from '../composition/server-driver.ts'
 import { UnloadableSnapshots } from '../persistence/damage/unloadable-snapshots.ts'
 import { called, type Task } from './disk-task.ts'
 
-export interface DirectoryPort extends Pick<
-  ServerDriver<LogCode>,
-  'report' | 'wallMs' | 'monotonicMs'
-> {
+export interface DirectoryPort extends Pick<ServerDriver, 'report' | 'wallMs' | 'monotonicMs'> {
   readonly disk: Disk
   /** It is read at each decision, so it may change. */
   readonly config: ReplicaPlaces &

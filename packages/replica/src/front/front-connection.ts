@@ -381,6 +381,6 @@ export function dropReport(
   { logFields }: FrontConnection,
   code: LogCode,
   reason: string,
-): ReplicaReport<LogCode> {
+): ReplicaReport {
   return { level: 'warn', code, message: `${reason}. Closing the connection.`, fields: logFields }
 }

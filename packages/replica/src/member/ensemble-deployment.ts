@@ -10,7 +10,7 @@ import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { isWellFormedTxn } from '@quorate/protocol/txn/txn-structure'
 import type { Deployment } from '../composition/deployment.ts'
 import { changeJournalOf, type DiskStorage, ledgerOptionsOf } from '../composition/disk-storage.ts'
-import { DriverClock, type PeerDriver, type ServerDriver } from '../composition/server-driver.ts'
+import { DriverClock, type PeerDriver } from '../composition/server-driver.ts'
 import type { TermHost } from '../composition/term-host.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { DiskLedger } from '../persistence/disk-ledger.ts'
@@ -102,8 +102,7 @@ export class EnsembleDeployment implements Deployment {
   createEngine(): Engine {
     const { ledger } = this
     const { consensus, engine, peers } = this.#parts
-    const { options } = this.#terms
-    const driver: ServerDriver = this.#terms.driver
+    const { options, driver } = this.#terms
     const create: EnsembleParts['createEngine'] = this.#parts.createEngine ?? createEngine
     return create(
       consensus,

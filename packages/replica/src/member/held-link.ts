@@ -2,14 +2,13 @@
  * The link of a client that has reconfigured the ensemble. It delays output and the close while a membership is being written to disk. A
  * client that has the reply may shut down the removed servers, and a restart from the old files would then wait for them.
  */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
 import type { ClientLink } from '../driver-port.ts'
 
 /** A client is disconnected if the replies that wait for the membership write exceed this size. */
 const heldBytesMax = 16 * 1_048_576
 
-type Driver = Pick<PeerDriver, 'membershipWrites'> & Pick<ServerDriver<LogCode>, 'report'>
+type Driver = Pick<PeerDriver, 'membershipWrites'> & Pick<ServerDriver, 'report'>
 
 /** It has no `certificateName`, because the handshake is over, and no `writeShared`, because all output is copied. */
 export class HeldLink implements ClientLink {

@@ -6,7 +6,6 @@
  * 2. A child list is never read from a store. Its size is estimated unless all of it is in memory.
  * 3. At most {@link nodeCountMax} nodes are followed, and as many are logged in one interval. Others are noticed at a later write.
  */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
 import type { ServerDriver } from '../composition/server-driver.ts'
@@ -28,7 +27,7 @@ interface LargeNode {
   readonly bytesPerChild: number
 }
 
-type Driver = Pick<ServerDriver<LogCode>, 'monotonicMs' | 'report'>
+type Driver = Pick<ServerDriver, 'monotonicMs' | 'report'>
 
 export class LargeNodes {
   readonly #limitBytes: number

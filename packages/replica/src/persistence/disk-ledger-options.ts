@@ -1,7 +1,6 @@
 import type { ConsensusName } from '@quorate/consensus/engine/engine'
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
 import type { Proposal } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import type { StepQueue } from '@quorate/log/disk/steps'
 import type { RecoveryReport } from '@quorate/log/recovery/recovery'
@@ -52,7 +51,7 @@ export interface DiskLedgerOptions extends LoadPacing {
   /** Recovery found a problem that it was able to handle. */
   reported(report: RecoveryReport): void
   /** Receives the events of a store or a transfer for the server's log. */
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
   /** Called before a snapshot of the tree is opened. The owner must now apply every transaction that the engine has delivered. */
   imageOpening(): void
   /** A write to the store has ended. The owner should call `DiskLedger.maintainStore` soon. */

@@ -15,7 +15,7 @@ export interface AuthReplyHost {
   ): void
   /** Closes the connection after sending the replies that it already has. */
   drop(connection: ClientConnection, code: LogCode, reason: string): void
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
 }
 
 export function answerAuth(

@@ -147,5 +147,5 @@ export interface AuthorityHost {
   sessionExpired(): void
   /** Call this before the session's end is applied. */
   sessionEnding(ending: SessionEnding): void
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
 }

@@ -2,7 +2,6 @@
  * Finds TTL nodes that may be ephemerals of server 255. Apache ZooKeeper gives that server session ids that look like TTLs, and once those
  * sessions have left the snapshot, nothing tells the two apart. Deleting them on a guess could lose data, so they are only reported.
  */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ttlOf } from '@quorate/tree/store/node-owner'
 import type { Tree } from '@quorate/tree/tree'
 import type { ReplicaReport } from '../driver-port.ts'
@@ -30,7 +29,7 @@ export class SuspectTtlNodes {
     if (isSuspect && ++this.#count <= reportedPathsMax) this.#paths.push(znodes.pathText(node))
   }
 
-  report(): ReplicaReport<LogCode> | undefined {
+  report(): ReplicaReport | undefined {
     const count = this.#count
     if (count === 0) return undefined
     return {

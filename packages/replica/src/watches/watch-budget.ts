@@ -20,7 +20,7 @@ const watchBytes = 512
 
 export interface WatchBudgetHost {
   watchRefused(): void
-  report(report: ReplicaReport<LogCode>): void
+  report(report: ReplicaReport): void
   drop(connection: ClientConnection, code: LogCode, reason: string): void
 }
 

@@ -6,7 +6,6 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 
 export interface DialTarget {
@@ -39,7 +38,7 @@ export interface PeerAuthenticationOptions {
   readonly timeoutMs: number
   /** Delivers an event to the member, unless it has stopped. */
   readonly enter: (event: () => void) => void
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly loginFailed?: (address: string) => void
 }
 

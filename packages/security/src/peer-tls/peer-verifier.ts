@@ -1,6 +1,5 @@
 /** Decides whether the holder of a trusted certificate is the host, and the server, that it appears to be. */
 import { isIP } from 'node:net'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 import type { CertificateHosts } from './certificate-hosts.ts'
 import type { HostAliases } from './host-aliases.ts'
@@ -17,11 +16,11 @@ export interface IncomingPeer {
 export class PeerVerifier {
   readonly #aliases: HostAliases
   readonly #identities: MemberIdentities
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   /** Peers that claimed a server ID which was not in the membership at the time. */
   readonly #unboundIdByPeer = new Map<IncomingPeer, number>()
 
-  constructor(memberships: Memberships, aliases: HostAliases, log: LogSink<LogCode>) {
+  constructor(memberships: Memberships, aliases: HostAliases, log: LogSink) {
     this.#aliases = aliases
     this.#identities = new MemberIdentities(memberships, aliases)
     this.#log = log

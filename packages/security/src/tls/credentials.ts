@@ -24,7 +24,7 @@ type Reading = CredentialFiles | string
 
 export class TlsCredentials {
   readonly config: TlsConfig
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   readonly #cipherOptions: SecureContextOptions
   readonly #expiryTimer: NodeJS.Timeout
   readonly #clients = new RevocableClients()
@@ -38,7 +38,7 @@ export class TlsCredentials {
   #isClosed = false
 
   /** @throws ConfigError that names the file and the cause */
-  static async open(config: TlsConfig, log: LogSink<LogCode>): Promise<TlsCredentials> {
+  static async open(config: TlsConfig, log: LogSink): Promise<TlsCredentials> {
     const { options, ignored } = chooseCiphers(config)
     const files = await readCredentialFiles(config)
     const loaded = await loadCredentials(files, options)
@@ -55,7 +55,7 @@ export class TlsCredentials {
 
   private constructor(
     config: TlsConfig,
-    log: LogSink<LogCode>,
+    log: LogSink,
     cipherOptions: SecureContextOptions,
     files: CredentialFiles,
     loaded: LoadedCredentials,

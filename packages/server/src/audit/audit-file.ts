@@ -18,7 +18,6 @@ import {
 import { dirname } from 'node:path'
 import type { AuditConfig } from '@quorate/config/security/security-config'
 import { absolutePath } from '@quorate/config/storage/paths'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { makeDurableDirectory } from '../disk/durable-directory.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
@@ -34,7 +33,7 @@ const openFlags = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | 
 
 export class AuditFile {
   readonly #config: AuditConfig
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   readonly #gapEntry: (lostCount: number) => string
   readonly #timer: NodeJS.Timeout
   #descriptor: number

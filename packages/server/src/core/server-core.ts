@@ -2,7 +2,6 @@
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { EffectiveSetting } from '@quorate/config/settings/settings'
 import { assignLive, type LiveConfig } from '@quorate/config/reload/live-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
 import type { ReplicaOptions } from '@quorate/replica/replica-options'
 import { recordFailedLogin } from '../audit/peer-logins.ts'
@@ -57,7 +56,7 @@ export class ServerCore {
   readonly machine: Machine
   readonly security: ServerSecurity
   readonly log: RateLimitedLog
-  readonly unlimitedLog: LogSink<LogCode>
+  readonly unlimitedLog: LogSink
   readonly observers: ServerObservers
   readonly features: FeatureList
   readonly pressure: SharedPressure
@@ -373,7 +372,7 @@ export class ServerCore {
     this.#reports.synced(durationMs)
   }
 
-  #report(line: LogLine<LogCode>): void {
+  #report(line: LogLine): void {
     this.ensemble?.reported(line)
     this.observers.reported(line)
     if (this.#isOffline) this.unlimitedLog.write(line)

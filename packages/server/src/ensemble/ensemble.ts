@@ -5,7 +5,6 @@ import type { ServerConfig } from '@quorate/config/server-config'
 import type { PeerPort as PortName } from '@quorate/consensus/engine/engine'
 import { engineDefaults } from '@quorate/consensus/engine/engine-options'
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Member } from '@quorate/consensus/quorum/member'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
@@ -43,7 +42,7 @@ export interface EnsembleOptions {
   readonly membershipChanged?: (() => void) | undefined
   readonly security: Pick<ServerSecurity, 'peerTls' | 'peerSasl'>
   readonly machine: Machine
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly loginFailed: (address: string) => void
   /** Receives the events of the membership files, which are never rate-limited. */
   readonly unlimitedLog: LogSink
@@ -248,7 +247,7 @@ export class Ensemble {
   }
 
   /** Call this for each event that the replica logs. */
-  reported({ code, fields }: LogLine<LogCode>): void {
+  reported({ code, fields }: LogLine): void {
     if (code === 'LEARNER_SYNC') this.terms.meters.learnerSynchronised(fields?.['kind'])
   }
 

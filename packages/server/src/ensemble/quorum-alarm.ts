@@ -1,6 +1,5 @@
 /** Warns periodically while a member is not part of a quorum, and names the voters that it cannot reach. */
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Member } from '@quorate/consensus/quorum/member'
 import type { LogSink } from '../logging/server-log.ts'
 
@@ -12,7 +11,7 @@ const intervalMsMax = 30_000
 export interface QuorumAlarmSources {
   readonly serverId: number
   readonly memberships: Pick<MembershipStore, 'committed'>
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   /** When the last election message of a server arrived, on the monotonic clock. */
   readonly lastHeardAtMs: (serverId: number) => number | undefined
 }

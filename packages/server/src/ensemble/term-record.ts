@@ -1,6 +1,5 @@
 /** Logs each term (a period in which this member serves under one leader), and keeps its statistics for the four-letter words. */
 import type { Role } from '@quorate/consensus/engine/terms'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { TermObserver } from '@quorate/replica/composition/server-driver'
 import type { ServerReplica } from '@quorate/replica/composition/server-replica'
 import { counter, metricSet, type MetricSet } from '@quorate/replica/monitoring/metric-set'
@@ -10,7 +9,7 @@ import { MemberMeters } from './member-meters.ts'
 
 export interface TermRecordOptions {
   readonly serverId: number
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly replica: () => ServerReplica
 }
 

@@ -8,7 +8,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { KeeperControlWord } from '@quorate/config/admin/words'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LogSink } from '../logging/server-log.ts'
 import type { RequestedSnapshots } from '../storage/requested-snapshots.ts'
@@ -19,7 +18,7 @@ export interface KeeperControlParts {
   readonly inspection: InspectedServer
   readonly snapshots: RequestedSnapshots
   readonly transferLeadership: (to: number | undefined) => Promise<TransferOutcome>
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
 }
 
 /** `refused` means that nothing has changed. */

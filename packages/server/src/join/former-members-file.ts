@@ -11,7 +11,6 @@ import { dirname, join } from 'node:path'
 import { JoinError } from '@quorate/cluster/join/join-error'
 import { isText, listOf, shape } from '@quorate/cluster/json-shapes'
 import { parseJson } from '@quorate/protocol/platform/json'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { formatHostPort, type HostPort, parseHostPort } from '@quorate/protocol/peer/host-port'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { syncDirectory } from '../disk/durable-directory.ts'
@@ -26,7 +25,7 @@ export interface FormerMembersOptions {
   readonly linkKey: string | undefined
   /** What follows `server.N=` for this server. */
   readonly line: string
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
 }
 
 interface Content {
@@ -43,7 +42,7 @@ const isContent = shape({
 export class FormerMembersFile {
   readonly path: string
   readonly #credential: string
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   #hasReportedFailure = false
 
   constructor({ credentialFile, linkKey = '', line, log }: FormerMembersOptions) {

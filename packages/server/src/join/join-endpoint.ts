@@ -7,7 +7,6 @@ import type { AddressChoice } from '@quorate/cluster/join/addresses'
 import { JoinCaller } from '@quorate/cluster/join/caller'
 import { type JoinCredential, joinWord } from '@quorate/cluster/join/wire'
 import { printable } from '@quorate/config/problems/config-problem'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { TlsCredentials } from '@quorate/security/tls/credentials'
 import { monotonicMs, Timers } from '../event-loop/timers.ts'
@@ -80,7 +79,7 @@ export class JoinEndpoint {
   /** @param log should be rate-limited, because anybody can cause its events */
   acceptor(
     answer: AcceptorPorts['answer'],
-    log: LogSink<LogCode>,
+    log: LogSink,
     loginFailed?: (address: string) => void,
   ): AcceptJoin {
     return (socket, isCertified) => {

@@ -9,7 +9,6 @@ import type { EnsembleConfig } from '@quorate/config/ensemble/ensemble-config'
 import type { EnrolmentConfig } from '@quorate/config/scaling/join-settings'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { printable } from '@quorate/config/problems/config-problem'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import { formatServerLine } from '@quorate/consensus/quorum/server-line'
 import { describeDiskError } from '../disk/disk-full.ts'
@@ -54,8 +53,8 @@ export class ServerJoin {
   readonly #linkKey: string | undefined
   readonly #endpoint: JoinEndpoint
   readonly #security: ServerSecurity
-  readonly #log: LogSink<LogCode>
-  readonly #limitedLog: LogSink<LogCode>
+  readonly #log: LogSink
+  readonly #limitedLog: LogSink
   #config: ServerConfig
   #service: MemberService | undefined
 
@@ -298,7 +297,7 @@ const sweepIntervalMs = 1_000
 async function openWaitingPort(
   config: ServerConfig,
   parts: Pick<ClientPortOptions, 'tls' | 'acceptJoin'>,
-  log: LogSink<LogCode>,
+  log: LogSink,
 ): Promise<() => void> {
   let boundPort: number | undefined
   const port: ClientPort<never> = new ClientPort<never>(

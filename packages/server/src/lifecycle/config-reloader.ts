@@ -10,7 +10,6 @@ import type { ConfigReader } from '@quorate/config/reload/config-reader'
 import type { LiveConfig } from '@quorate/config/reload/live-config'
 import { type ConfigChanges, planReload } from '@quorate/config/reload/reload-plan'
 import type { ConfigState } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { LogSink } from '../logging/server-log.ts'
@@ -53,7 +52,7 @@ export class ConfigReloader {
   /** Set once the server has read its secrets. */
   secrets: LiveSecrets | undefined
   readonly #reader: Pick<ConfigReader, 'read'>
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   readonly #prepare: (live: LiveConfig) => Promise<void>
   readonly #followers = new Set<Follower>()
   #state: ConfigState
@@ -64,7 +63,7 @@ export class ConfigReloader {
   constructor(
     state: ConfigState,
     reader: Pick<ConfigReader, 'read'>,
-    log: LogSink<LogCode>,
+    log: LogSink,
     prepare: (live: LiveConfig) => Promise<void>,
   ) {
     this.#prepare = prepare

@@ -84,7 +84,7 @@ export class DiskFullSupervisor implements RunningServer {
   readonly failure: Promise<ServerError>
   readonly removed: Promise<void>
   readonly #options: SupervisorOptions
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   readonly #lock: Releasable
   /** What the stopped server's groups lacked for their leaders' data, and has not been freed yet. */
   readonly #copyLack: { bytes: number }

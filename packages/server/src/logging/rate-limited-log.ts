@@ -8,12 +8,12 @@ const periodMs = 10_000
 const codesMax = 1_000
 
 /** Forwards a few lines per code and period and counts the rest, so that clients cannot fill the disk by repeating an error. */
-export class RateLimitedLog implements LogSink<LogCode> {
-  readonly #sink: LogSink<LogCode>
+export class RateLimitedLog implements LogSink {
+  readonly #sink: LogSink
   readonly #nowMs: () => number
   readonly #periodsByCode = new Map<string, { startedAtMs: number; count: number }>()
 
-  constructor(sink: LogSink<LogCode>, nowMs: () => number) {
+  constructor(sink: LogSink, nowMs: () => number) {
     this.#sink = sink
     this.#nowMs = nowMs
   }
@@ -24,7 +24,7 @@ export class RateLimitedLog implements LogSink<LogCode> {
     return count < linesByCodeMax || this.#nowMs() - startedAtMs >= periodMs
   }
 
-  write(line: LogLine<LogCode>): void {
+  write(line: LogLine): void {
     const nowMs = this.#nowMs()
     const period = this.#periodsByCode.get(line.code)
     if (period !== undefined && nowMs - period.startedAtMs < periodMs) {

@@ -18,7 +18,10 @@ export class RecentWarnings {
   /** In the order of their latest lines. */
   readonly #warningByCode = new Map<string, RecentWarning>()
 
-  add({ level, code, message }: LogLine, timeMs: number): void {
+  add(
+    { level, code, message }: Pick<LogLine, 'level' | 'message'> & { readonly code: string },
+    timeMs: number,
+  ): void {
     const warnings = this.#warningByCode
     const count = (warnings.get(code)?.count ?? 0) + 1
     warnings.delete(code)

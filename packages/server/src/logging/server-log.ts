@@ -13,8 +13,14 @@ import { withReserve } from '../network/descriptor-reserve.ts'
 import { LogOutput } from './log-output.ts'
 import { journalPriority, logText } from './log-text.ts'
 import { type RecentWarning, RecentWarnings } from './recent-warnings.ts'
+import type { ConfigErrorCode } from '@quorate/config/problems/config-problem'
 
 export type { LogLevel, LogLine, LogSink }
+
+/** A server that refuses its configuration logs the code of that error. */
+export type ServerLogLine = Omit<LogLine, 'code'> & {
+  readonly code: LogLine['code'] | ConfigErrorCode
+}
 
 const urgentLevels: ReadonlySet<LogLevel> = new Set(['warn', 'error', 'fatal'])
 const keptLinesMax = 1_000
@@ -31,13 +37,13 @@ interface LogStyle {
   readonly isJournal?: boolean
 }
 
-export class ServerLog<Code extends string = string> implements LogSink<Code> {
+export class ServerLog implements LogSink {
   #level: string
   readonly #style: LogStyle
   readonly #isTerminal = isatty(1)
   readonly #warnings = new RecentWarnings()
   #logger: Logger | undefined
-  #kept: (LogLine & { readonly time: number })[] = []
+  #kept: (ServerLogLine & { readonly time: number })[] = []
 
   /** @param level the least severe level that is written, or `silent` */
   constructor(level: string, style: LogStyle = {}) {
@@ -57,7 +63,7 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
     this.#logger!.level = this.#level = level
   }
 
-  write(line: LogLine<Code>): void {
+  write(line: ServerLogLine): void {
     const time = Date.now()
     if (urgentLevels.has(line.level)) this.#warnings.add(line, time)
     // Write warnings at once, so that one about logins or certificates appears before the first client fails.
@@ -101,6 +107,6 @@ function formatOf({ format = 'auto', isJournal = false }: LogStyle): (json: stri
   return (json) => logText(json, options)
 }
 
-function emit(logger: Logger, line: LogLine, time: number): void {
+function emit(logger: Logger, line: ServerLogLine, time: number): void {
   logger[line.level]({ time, code: line.code, ...line.fields }, line.message)
 }

@@ -1,6 +1,5 @@
 /** Logs and counts events about the machine and the tree, for standalone servers and ensemble members. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { TreeOptions } from '@quorate/tree/tree'
 import type { LogSink } from './server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
@@ -10,13 +9,13 @@ type TreeNotice<Name extends 'digestMismatched' | 'softQuotaExceeded'> = Paramet
 >[0]
 
 export class ServerReports {
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   readonly #meters: ServerMeters
   readonly #config: Pick<ServerConfig, 'fsyncWarningMs'>
   #wasDirectRefused = false
 
   constructor(parts: {
-    readonly log: LogSink<LogCode>
+    readonly log: LogSink
     readonly meters: ServerMeters
     readonly config: Pick<ServerConfig, 'fsyncWarningMs'>
   }) {

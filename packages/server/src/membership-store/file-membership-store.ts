@@ -25,7 +25,6 @@ import { editZooCfg } from '@quorate/config/sources/zoo-cfg-edit'
 import { dynamicFileOf } from '@quorate/config/storage/path-readings'
 import { absolutePath } from '@quorate/config/storage/paths'
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '@quorate/consensus/quorum/membership'
 import type { Done } from '@quorate/log/disk/disk'
 import { inSteps, type Step, StepQueue } from '@quorate/log/disk/steps'
@@ -33,7 +32,7 @@ import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import type { LogLine } from '../logging/server-log.ts'
 import { type ConfigurationDisk, blockingConfigurationDisk } from './configuration-disk.ts'
 
-type Report = (line: LogLine<LogCode>) => void
+type Report = (line: LogLine) => void
 
 export class FileMembershipStore implements MembershipStore {
   /** The pending file writes. */

@@ -1,5 +1,4 @@
 /** The memory budget of a server, and the shares of it that bound its queues and caches (ADR 0058). */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { LogSink } from '../logging/server-log.ts'
 import { memoryLimitBytes } from './memory-limit.ts'
@@ -73,7 +72,7 @@ export function structureBytesOf(budget: MemoryBudget, usedBytes: number): numbe
 }
 
 /** Lowers the cache of a stored tree to its share. */
-export function withinBudget(config: ServerConfig, log: LogSink<LogCode>): ServerConfig {
+export function withinBudget(config: ServerConfig, log: LogSink): ServerConfig {
   const { storage } = config
   const { totalBytes, storageBytes } = memoryBudgetOf(config)
   if (storage.mode !== 'rocksdb' || storage.cacheBytes <= storageBytes) return config

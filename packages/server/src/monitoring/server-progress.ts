@@ -3,7 +3,6 @@
  * of its lag, on a connection of its own and for as long as the lag lasts.
  */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import {
   logStallMs,
   type Progress,
@@ -21,7 +20,7 @@ export interface ProgressSources {
   readonly config: Pick<ServerConfig, 'tickTimeMs' | 'dataLogDir'>
   readonly ensemble: Ensemble | undefined
   readonly groups: HostedFigures | undefined
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly notify: (serverId: number) => void
 }
 

@@ -1,7 +1,6 @@
 /** A data group keeps its membership in the file `membership` in its directory. A group without that file is not stored yet. */
 import { formatNextFile, parseNextFile } from '@quorate/config/membership/dynamic-file'
 import { membershipFileName } from '@quorate/config/membership/membership-files'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { parseMembership } from '@quorate/consensus/quorum/parse-membership'
 import type { Disk } from '@quorate/log/disk/disk'
 import { writeFileAtomically } from '@quorate/log/disk/epoch-files'
@@ -29,10 +28,10 @@ export function openMemberships(parts: {
   readonly disk: Disk
   readonly directory: string
   readonly serverId: number
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
 }): FileMembershipStore {
   const { disk, directory, serverId } = parts
-  const log: LogSink = parts.log
+  const { log } = parts
   const path = `${directory}/${membershipFileName}`
   const text = readSmallFile(disk, directory, membershipFileName) ?? ''
   const found = parseNextFile({ path, text, isMultiAddressEnabled: false })

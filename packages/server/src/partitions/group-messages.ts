@@ -1,7 +1,6 @@
 /** The messages between the main thread and a data group's thread. Links opened by the main thread have odd IDs. */
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { LiveConfig } from '@quorate/config/reload/live-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LinkKind } from '@quorate/partition/hosting/local-replicas'
 import type { GroupId } from '@quorate/partition/model/records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
@@ -60,7 +59,7 @@ export type FromGroup =
   | GroupReport
 
 export type GroupReport =
-  | { readonly type: 'log'; readonly line: LogLine<LogCode> }
+  | { readonly type: 'log'; readonly line: LogLine }
   | { readonly type: 'audit'; readonly events: readonly AuditEvent[] }
   | { readonly type: 'timing'; readonly timing: GroupTiming }
   | { readonly type: 'loaded' }

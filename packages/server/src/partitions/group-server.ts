@@ -6,7 +6,6 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { GroupReplica } from '@quorate/partition/hosting/group-replica'
 import type { LinkKind } from '@quorate/partition/hosting/local-replicas'
 import { UnitPatterns } from '@quorate/partition/model/unit-patterns'
@@ -50,7 +49,7 @@ export interface GroupOwner {
 /** What the features of a data group are built from. */
 export interface GroupParts {
   readonly setup: GroupSetup
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly pressure: SharedPressure
   readonly report: (report: GroupReport) => void
 }
@@ -71,7 +70,7 @@ export class GroupServer {
   readonly #owner: GroupOwner
   readonly #meters = new ServerMeters(monotonicMs())
   readonly #digests = new DigestSamples()
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   readonly #pressure: SharedPressure
   readonly #features: GroupFeatures
   readonly #reports: ServerReports
@@ -164,7 +163,7 @@ export class GroupServer {
   #newDriver(timer: TxnTracer | undefined): ReplicaDriver {
     const { group, patterns, config } = this.#setup
     const terms = this.#terms
-    const write: LogSink<LogCode>['write'] = (line) => {
+    const write: LogSink['write'] = (line) => {
       if (line.code === 'LEARNER_SYNC') terms?.meters.learnerSynchronised(line.fields?.['kind'])
       this.#log.write(line)
     }

@@ -1,7 +1,6 @@
 /** The server's handle on one running data group, on whichever thread. It relays the group's reports. */
 import { LogError } from '@quorate/log/log-error'
 import type { LiveConfig } from '@quorate/config/reload/live-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { GroupId } from '@quorate/partition/model/records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { AuditSink } from '@quorate/replica/audit/audit-event'
@@ -16,7 +15,7 @@ import type { GroupFailure, GroupReport } from './group-messages.ts'
 export interface GroupHost {
   readonly machine: Machine
   readonly serverId: number
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly audit: AuditSink | undefined
   readonly tracer?: Tracer | undefined
   /** For a group on the main thread. A group's own thread loads them by itself. */
@@ -94,7 +93,7 @@ export abstract class HostedGroup {
     this.#stopped?.()
   }
 
-  #log(line: LogLine<LogCode>): void {
+  #log(line: LogLine): void {
     const group = this.#group
     const message = `Group ${group}: ${line.message}`
     this.#host.log.write({ ...line, message, fields: { ...line.fields, group } })

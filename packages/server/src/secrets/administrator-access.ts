@@ -6,7 +6,6 @@ import { createHash } from 'node:crypto'
 import { type ConfigNotice, printable } from '@quorate/config/problems/config-problem'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { isJavaSubject } from '@quorate/config/security/security-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 /** One kind of administrator. */
 interface Login {
@@ -17,7 +16,7 @@ interface Login {
 const code = 'ADMINISTRATOR_UNAVAILABLE'
 const consequence = 'so drains, leadership transfers, limits and manual backups are unavailable'
 
-export function accessNotice(config: ServerConfig): ConfigNotice<LogCode> | undefined {
+export function accessNotice(config: ServerConfig): ConfigNotice | undefined {
   const obstacles = [digestLogin(config), certificateLogin(config), saslLogin(config)]
     .filter((login) => login !== undefined)
     .map(({ obstacle }) => obstacle)

@@ -13,7 +13,6 @@ import type { AdminPasswordStore } from '@quorate/cluster/join/enrolment'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { decodeConfigText } from '@quorate/config/sources/config-text'
 import { describeStrayCharacters } from '@quorate/config/values/stray-characters'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { digestIdBy } from '@quorate/protocol/client/digest-auth'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { replicaOptionsOf } from '../lifecycle/server-options.ts'
@@ -86,7 +85,7 @@ export class Administrator implements AdminPasswordStore {
     this.#isUnsaved = true
   }
 
-  async save(log: LogSink<LogCode>): Promise<void> {
+  async save(log: LogSink): Promise<void> {
     if (!this.#isUnsaved) return
     await this.#disk.save(this.path!, `${this.#password}\n`)
     this.#isUnsaved = false
@@ -108,7 +107,7 @@ export class Administrator implements AdminPasswordStore {
   }
 
   /** Logs why no administrator can use the admin server, if none can, and the doubts about the password. */
-  checkAccess(log: LogSink<LogCode>): void {
+  checkAccess(log: LogSink): void {
     const notice = accessNotice(this.#config)
     if (notice !== undefined) log.write(notice)
     for (const message of this.#warnings)
@@ -116,7 +115,7 @@ export class Administrator implements AdminPasswordStore {
   }
 
   /** Logs where the password is, or why it cannot be used. */
-  report(log: LogSink<LogCode>): void {
+  report(log: LogSink): void {
     this.checkAccess(log)
     if (this.#password !== undefined && !this.#isUnsaved) this.#reportPath(log)
   }
@@ -125,7 +124,7 @@ export class Administrator implements AdminPasswordStore {
     return this.path !== undefined && this.#config.adminPasswordFile === undefined
   }
 
-  #reportPath(log: LogSink<LogCode>): void {
+  #reportPath(log: LogSink): void {
     if (this.#hasReported) return
     this.#hasReported = true
     log.write({

@@ -8,7 +8,6 @@ import { ConfigError } from '@quorate/config/problems/config-problem'
 import type { ServerConfig } from '@quorate/config/server-config'
 import type { SecretContents } from '@quorate/config/reload/config-reader'
 import type { ConfigChanges, SettingChange } from '@quorate/config/reload/reload-plan'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { secretBytesEqual } from '@quorate/protocol/platform/secrets-equal'
 import { type Identity, identityName, isSuper, userScheme } from '@quorate/tree/acl/identity'
 import type { ServerSecurity } from '../lifecycle/server-security.ts'
@@ -26,7 +25,7 @@ export class LiveSecrets {
   /** The files that a reload must read. */
   readonly paths: readonly string[]
   readonly #jaas: ServerSecurity['jaas']
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   /** The secrets that only a start applies. */
   readonly #fixed: readonly { key: string; name: string; path: string; secret: Uint8Array }[]
   #server:
@@ -34,7 +33,7 @@ export class LiveSecrets {
     | undefined
 
   /** @throws ServerError SECURITY_UNUSABLE */
-  constructor(config: ServerConfig, security: ServerSecurity, log: LogSink<LogCode>) {
+  constructor(config: ServerConfig, security: ServerSecurity, log: LogSink) {
     this.administrator = security.administrator!
     this.#jaas = security.jaas
     this.#log = log

@@ -7,7 +7,6 @@
 import { constants } from 'node:fs'
 import { copyFile, link, mkdir, rename, rm, stat } from 'node:fs/promises'
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import {
   type DataFile,
   listLogs,
@@ -38,18 +37,14 @@ const none: InheritedFiles = { snapshots: [], logs: [] }
  * The directories must be locked. It never rejects, because the server can run without these files.
  * @returns the line for the log, if there is anything to report
  */
-export async function keepInheritedFiles(
-  config: ServerConfig,
-): Promise<LogLine<LogCode> | undefined> {
+export async function keepInheritedFiles(config: ServerConfig): Promise<LogLine | undefined> {
   // A damaged server changes no file, and its repair keeps them all.
   if (findLostFiles(blockingDisk(), config) !== undefined) return undefined
   return await linkInheritedFiles(config)
 }
 
 /** Like {@link keepInheritedFiles}, but also if files are missing. */
-export async function linkInheritedFiles(
-  config: ServerConfig,
-): Promise<LogLine<LogCode> | undefined> {
+export async function linkInheritedFiles(config: ServerConfig): Promise<LogLine | undefined> {
   if (config.isPurgeRequested) return undefined
   const disk = blockingDisk()
   const { dataDir, dataLogDir } = config

@@ -12,7 +12,6 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, resolve } from 'node:path'
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import {
   listLogs,
   listSnapshots,
@@ -50,10 +49,7 @@ interface Findings extends Directories {
 }
 
 /** The warnings for these directories. Only reads, and leaves unreadable directories for recovery to report. */
-export function missingDataWarnings({
-  dataDir,
-  dataLogDir,
-}: Directories): readonly LogLine<LogCode>[] {
+export function missingDataWarnings({ dataDir, dataLogDir }: Directories): readonly LogLine[] {
   const disk = blockingDisk()
   try {
     const found = findingsIn(disk, { dataDir, dataLogDir })
@@ -134,7 +130,7 @@ function isForbidden(directory: string): boolean {
 }
 
 /** For `quorate server --check`: the damage that shows without loading the history. A starting server reports it by itself. */
-export function damageWarnings(disk: Disk, places: Directories): readonly LogLine<LogCode>[] {
+export function damageWarnings(disk: Disk, places: Directories): readonly LogLine[] {
   const sign = findLostFiles(disk, places) ?? signOfDamage(disk, places)?.replace(/\.$/, '')
   if (sign === undefined) return []
   const reason = withLogAdvice(disk, places, sign)
@@ -168,7 +164,7 @@ function findingsIn(disk: Disk, { dataDir, dataLogDir }: Directories): Findings 
   }
 }
 
-function logMissing(found: Findings): LogLine<LogCode> | undefined {
+function logMissing(found: Findings): LogLine | undefined {
   const sign = signOfOlderLog(found)
   if (sign === undefined) return undefined
   const { dataDir, dataLogDir } = found
@@ -198,7 +194,7 @@ function signOfMissingLog(found: Findings): string | undefined {
   return `dataDir has a snapshot, but ${directory} has no log file`
 }
 
-function dataMissing(found: Findings): LogLine<LogCode> | undefined {
+function dataMissing(found: Findings): LogLine | undefined {
   const { dataDir, dataLogDir, marker, newestLogZxid } = found
   if (newestLogZxid !== undefined || marker?.newestLogZxid === undefined) return undefined
   const directory = versionDirectory(dataDir)
@@ -217,7 +213,7 @@ function isEmpty({ newestLogZxid, newestSnapshot }: Findings): boolean {
 function dataElsewhere(
   found: Findings,
   isSuspect: (place: string) => boolean = () => true,
-): LogLine<LogCode> | undefined {
+): LogLine | undefined {
   const { disk, dataDir, dataLogDir } = found
   const own = [versionDirectory(dataDir), versionDirectory(dataLogDir)]
   for (const [key, directory] of [

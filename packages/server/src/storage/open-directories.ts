@@ -1,18 +1,13 @@
 /** The first steps of a start: resolves the directories, locks them, and warns if data seems to be missing. */
 import type { ServerConfig } from '@quorate/config/server-config'
 import { absolutePath } from '@quorate/config/storage/paths'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import type { Releasable } from './data-lock.ts'
 import type { Machine } from '../machine.ts'
 import type { LogSink } from '../logging/server-log.ts'
 
 /** @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE, DATA_DIRECTORY_MISPLACED, RECOVERY_FAILED */
-export function openDirectories(
-  config: ServerConfig,
-  machine: Machine,
-  log: LogSink<LogCode>,
-): Releasable {
+export function openDirectories(config: ServerConfig, machine: Machine, log: LogSink): Releasable {
   machine.checkDataPlace(config)
   const lock = machine.lock(config)
   if (lock.isEnforced === false) {
@@ -23,8 +18,7 @@ export function openDirectories(
     })
   }
   // Another implementation of the machine may have codes of its own.
-  const anyCodes: LogSink = log
-  for (const line of machine.missingDataWarnings(config)) anyCodes.write(line)
+  for (const line of machine.missingDataWarnings(config)) log.write(line)
   return lock
 }
 

@@ -1,6 +1,5 @@
 /** Loads a server's tree from disk without starting the server. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import { StepQueue } from '@quorate/log/disk/steps'
 import type { Recovery } from '@quorate/log/recovery/recovery'
@@ -29,8 +28,7 @@ export async function recoverTree(
   notices: TreeNotices,
   log?: LogSink,
 ): Promise<RecoveredTree> {
-  const typedLog: LogSink<LogCode> | undefined = log
-  const progress = new LoadProgressReporter((event) => typedLog?.write(event))
+  const progress = new LoadProgressReporter((event) => log?.write(event))
   return await new Promise((resolve, reject) => {
     const ledger = new DiskLedger({
       ...storageOf(config, disk, notices),

@@ -1,6 +1,5 @@
 /** The log, snapshots and store of one replica: a server's only one, or one group of a partitioned server. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import { whenDiskIdle } from '@quorate/log/disk/background'
 import type { DiskStorage } from '@quorate/replica/composition/disk-storage'
@@ -25,7 +24,7 @@ import { keepCheckpoint } from './undo/kept-files.ts'
 export interface ReplicaFilesOptions {
   readonly config: ServerConfig
   readonly machine: Machine
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly meters: ServerMeters
   readonly reports: ServerReports
   /** Whether the disk is full. No store is opened then. Default false. */
@@ -111,7 +110,7 @@ export class ReplicaFiles {
 
   /** @param log receives the replica's reports */
   driverOptions(
-    log: LogSink<LogCode>,
+    log: LogSink,
   ): Required<Pick<ReplicaDriverOptions, 'log' | 'writeSnapshot' | 'abortSnapshot' | 'space'>> {
     const { snapshots, space } = this
     return {

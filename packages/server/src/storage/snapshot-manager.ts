@@ -5,7 +5,6 @@
  * is also in the log; Apache ZooKeeper stops with exit code 10.
  */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { versionDirectory } from '@quorate/log/disk/data-directories'
 import type { Disk } from '@quorate/log/disk/disk'
 import { snappyStreamCompressor } from '@quorate/log/snapshot/snappy-writer'
@@ -28,7 +27,7 @@ export class SnapshotManager {
   readonly isStoreDeleted: () => Promise<boolean>
   readonly #space: SpaceManager
   readonly #config: ServerConfig
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   readonly #meters: ServerMeters
   /** Snapshots are large and no request waits for them, so their file calls never block the event loop. */
   readonly #disk: Disk
@@ -38,7 +37,7 @@ export class SnapshotManager {
     readonly config: ServerConfig
     readonly disk: Disk
     readonly space: SpaceManager
-    readonly log: LogSink<LogCode>
+    readonly log: LogSink
     readonly meters: ServerMeters
     readonly isStoreDeleted: () => Promise<boolean>
   }) {

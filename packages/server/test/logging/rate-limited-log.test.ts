@@ -8,7 +8,7 @@ describe('RateLimitedLog', () => {
     const lines: LogLine[] = []
     let nowMs = 0
     const log = new RateLimitedLog({ write: (line) => lines.push(line) }, () => nowMs)
-    const noisy: LogLine<'AUTH_FAILED'> = { level: 'warn', code: 'AUTH_FAILED', message: 'again' }
+    const noisy: LogLine = { level: 'warn', code: 'AUTH_FAILED', message: 'again' }
     for (let i = 0; i < 12; i++) log.write(noisy)
     log.write({ level: 'info', code: 'TERM_STARTED', message: 'once' })
     assert.deepEqual(

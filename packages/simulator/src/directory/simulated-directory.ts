@@ -1,5 +1,4 @@
 /** Runs the production manager of a replica's files as a real server does, and shows the checkers each removal. */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { ServerDriver } from '@quorate/replica/composition/server-driver'
 import type { ServerReplica } from '@quorate/replica/composition/server-replica'
@@ -276,7 +275,7 @@ export class SimulatedDirectory {
 
   #newPort(host = this.#parts.host): SimulatedPort {
     const { world, disk } = this.#parts
-    const report: ServerDriver<LogCode>['report'] = ({ code, message }) => {
+    const report: ServerDriver['report'] = ({ code, message }) => {
       host.note('%: %', code, message)
       world.reported(code)
     }

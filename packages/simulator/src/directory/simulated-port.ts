@@ -1,5 +1,4 @@
 /** The files of one process, as the production manager reaches them. The store's checkpoints appear as folders that take no space. */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { SnapshotFile } from '@quorate/log/disk/data-directories'
 import type { Disk, DiskCall, Done, Reply } from '@quorate/log/disk/disk'
 import type { Inventory, ListedFile } from '@quorate/log/directory/inventory'
@@ -13,7 +12,7 @@ import type { MachineStorage } from '../store/machine-storage.ts'
 import { usPerMs } from '../world.ts'
 import { type FileView, parsePath, type RetentionSettings } from './file-view.ts'
 
-export interface PortParts extends Pick<ServerDriver<LogCode>, 'report'> {
+export interface PortParts extends Pick<ServerDriver, 'report'> {
   readonly host: Host
   readonly disk: SimulatedDisk
   readonly storage?: MachineStorage

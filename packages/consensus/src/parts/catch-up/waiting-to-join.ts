@@ -1,8 +1,7 @@
 /** What every engine reports while a server without data has no leader to catch up with. */
 import type { EngineReport } from '../../engine/engine-ports.ts'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
-export const waitingToJoin: EngineReport<LogCode> = {
+export const waitingToJoin: EngineReport = {
   level: 'warn',
   code: 'WAITING_TO_JOIN',
   message:

@@ -4,7 +4,6 @@ import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import type { ConsensusName } from '../../engine/engine.ts'
 import type { EngineReport } from '../../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 
 /** "RAFT" and "PAXO". */
 export const greetingByEngine = { raft: 0x52_41_46_54, paxos: 0x50_41_58_4f } as const
@@ -19,7 +18,7 @@ export function engineOfGreeting(greeting: number): ConsensusName | undefined {
   return isLearner || greeting === zabElectionGreeting ? 'zab' : undefined
 }
 
-export function engineMismatch(own: ConsensusName, peer: ConsensusName): EngineReport<LogCode> {
+export function engineMismatch(own: ConsensusName, peer: ConsensusName): EngineReport {
   return {
     level: 'error',
     code: 'PEER_ENGINE_MISMATCH',

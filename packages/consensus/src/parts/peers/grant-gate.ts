@@ -7,7 +7,6 @@
 import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import type { EnginePorts, EngineReport } from '../../engine/engine-ports.ts'
 import type { Proposal } from '../../engine/terms.ts'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Membership } from '../../quorum/membership.ts'
 import { serverOfLearner } from './diskless-id.ts'
 import type { ProposalWindow } from '../log/proposal-window.ts'
@@ -22,7 +21,7 @@ const presenceMs = 70_000
 /** At this limit, all servers are forgotten. */
 const serverCountMax = 1_024
 
-export function cannotEnforce(serverId: number, refused = 'server'): EngineReport<LogCode> {
+export function cannotEnforce(serverId: number, refused = 'server'): EngineReport {
   return {
     level: 'warn',
     code: 'PEER_CANNOT_ENFORCE',

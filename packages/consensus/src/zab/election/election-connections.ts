@@ -26,8 +26,8 @@ import type {
   PeerLinkListener,
 } from '../../engine/peer-link.ts'
 import type { HostPort } from '../../quorum/membership.ts'
-import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
-import type { MembershipStore } from '../../engine/engine-ports.ts'
+import type { ElectionTransport } from '../zab-ports.ts'
+import type { EngineReport, MembershipStore } from '../../engine/engine-ports.ts'
 import { ElectionLink, type ElectionLinkOwner } from './election-link.ts'
 import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
 
@@ -64,7 +64,7 @@ export interface ElectionConnectionsParameters {
   readonly unreachable: (serverId: number) => void
   /** A connection to a server has ended without this object closing it. */
   readonly lost: (serverId: number) => void
-  readonly report: (report: ZabReport) => void
+  readonly report: (report: EngineReport) => void
 }
 
 interface Peer {
@@ -366,7 +366,7 @@ export class ElectionConnections implements ElectionTransport {
     if (!this.#isMember(peer.id)) this.#peerById.delete(peer.id)
   }
 
-  #report(level: ZabReport['level'], code: LogCode, message: string): void {
+  #report(level: EngineReport['level'], code: LogCode, message: string): void {
     this.#parameters.report({ level, code, message })
   }
 }

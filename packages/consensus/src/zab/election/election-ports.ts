@@ -3,8 +3,8 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Lineage } from '@quorate/protocol/peer/lineage'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { Clock } from '../../engine/peer-link.ts'
-import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
-import type { MembershipStore } from '../../engine/engine-ports.ts'
+import type { ElectionTransport } from '../zab-ports.ts'
+import type { EngineReport, MembershipStore } from '../../engine/engine-ports.ts'
 import type { ElectionState, Vote } from './vote.ts'
 
 /** The callbacks through which an election reports its events. */
@@ -63,5 +63,5 @@ export interface ElectionParameters {
   readonly transport: ElectionTransport
   readonly clock: Clock
   readonly host: ElectionHost
-  readonly report: (report: ZabReport) => void
+  readonly report: (report: EngineReport) => void
 }

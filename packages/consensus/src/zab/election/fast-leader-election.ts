@@ -15,12 +15,11 @@
 import { type Notification, notificationVersion, noVote } from '@quorate/protocol/peer/notification'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Appointment, Clock } from '../../engine/peer-link.ts'
 import { isFollower } from '../../quorum/membership.ts'
-import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
+import type { ElectionTransport } from '../zab-ports.ts'
 import { notificationIgnored } from '../zab-reports.ts'
-import type { MembershipStore } from '../../engine/engine-ports.ts'
+import type { EngineReport, MembershipStore } from '../../engine/engine-ports.ts'
 import type {
   ElectionHost,
   ElectionOptions,
@@ -65,7 +64,7 @@ export class FastLeaderElection {
   readonly #transport: ElectionTransport
   readonly #clock: Clock
   readonly #host: ElectionHost
-  readonly #report: (report: ZabReport<LogCode>) => void
+  readonly #report: (report: EngineReport) => void
   readonly #answers: RecentAnswers
   /** Votes of this round. */
   readonly #votes = new VoteSet()

@@ -1,6 +1,5 @@
 /** What a replica's journal needs from the other members of its group, and gives to them: missing entries, and who made a change. */
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { PeerDriver, ServerDriver } from '../../composition/server-driver.ts'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 import { chunksBefore, exportChunks, GapFiller } from './gap-filler.ts'
@@ -10,7 +9,7 @@ import { type FoundWriters, WriterSearch, writersOf } from './writer-search.ts'
 
 /** The members of `TermHost` that are needed here. */
 interface Host {
-  readonly driver: ServerDriver<LogCode>
+  readonly driver: ServerDriver
   readonly options: { readonly serverId: number; readonly tickTimeMs: number }
   readonly isInTerm: boolean
   readonly apacheLeaderId: number | undefined

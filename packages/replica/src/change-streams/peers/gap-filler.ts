@@ -8,7 +8,6 @@
  */
 import type { MembershipStore } from '@quorate/consensus/engine/engine-ports'
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { buffer, int, record, vector, zxid } from '@quorate/protocol/jute/codec'
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { ServerDriver } from '../../composition/server-driver.ts'
@@ -66,7 +65,7 @@ export function exportChunks(
 
 export interface GapFillerParts {
   readonly journal: ChangeJournal
-  readonly driver: Pick<ServerDriver<LogCode>, 'after' | 'monotonicMs' | 'report'>
+  readonly driver: Pick<ServerDriver, 'after' | 'monotonicMs' | 'report'>
   readonly serverId: number
   readonly tickTimeMs: number
   readonly memberships: Pick<MembershipStore, 'committed'>

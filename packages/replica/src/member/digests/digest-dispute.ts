@@ -11,7 +11,6 @@
  */
 import type { MembershipStore, SnapshotStore } from '@quorate/consensus/engine/engine-ports'
 import type { Appointment } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
@@ -41,7 +40,7 @@ export interface DisputedReplica {
 
 export interface DisputeParts {
   readonly serverId: number
-  readonly driver: Pick<ServerDriver<LogCode>, 'after' | 'monotonicMs' | 'report'>
+  readonly driver: Pick<ServerDriver, 'after' | 'monotonicMs' | 'report'>
   readonly memberships: Pick<MembershipStore, 'committed'>
   readonly replica: DisputedReplica
   /** A new link to each member that can be asked. */

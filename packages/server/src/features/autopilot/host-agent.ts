@@ -6,7 +6,6 @@ import { leaderReportOf } from '@quorate/cluster/agent/leader-report'
 import { LoadAgent } from '@quorate/cluster/load/load-agent'
 import type { LoadPolicy } from '@quorate/cluster/load/observer-demand'
 import type { AutopilotConfig } from '@quorate/config/scaling/autopilot-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
 import { agentClient } from '../../core/agent-client.ts'
@@ -27,7 +26,7 @@ export interface AgentHost {
   readonly partitions: PartitionHost | undefined
   readonly health: ServerHealth
   /** Not rate-limited: every step is logged, and the agent itself suppresses repetitions. */
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
 }
 
 /** The caller starts and stops the agent. */

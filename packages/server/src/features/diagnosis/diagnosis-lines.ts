@@ -1,5 +1,4 @@
 /** The log events that explain an expired session and a slow request. */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { opName } from '@quorate/protocol/client/op-code'
 import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import type { AnsweredRequest } from '@quorate/replica/monitoring/service-observer'
@@ -25,7 +24,7 @@ export function expiryLine(
   ended: EndedSession,
   { cause, explanation, askServerId }: Verdict,
   { elections, stalls }: EventWindow,
-): LogLine<LogCode> {
+): LogLine {
   const sessionId = formatSessionId(ended.id)
   const lastContactMs = lastContactOf(ended)
   const longestMs = (kind: StallEvent['kind']): number | undefined => {
@@ -91,11 +90,7 @@ export function delaysOf(
 }
 
 /** @param count the slow requests that were answered together with this one, which was the slowest */
-export function slowRequestLine(
-  request: SlowRequest,
-  count: number,
-  delays: Delays,
-): LogLine<LogCode> {
+export function slowRequestLine(request: SlowRequest, count: number, delays: Delays): LogLine {
   const operation = opName(request.type) ?? String(request.type)
   return {
     level: 'warn',

@@ -37,7 +37,7 @@ export interface ServerDiagnosisOptions {
   readonly hasObserverMasters?: boolean
   /** 0 for a standalone server. */
   readonly serverId: number
-  readonly log: LogSink<LogCode> & { admits?(code: LogCode): boolean }
+  readonly log: LogSink & { admits?(code: LogCode): boolean }
   readonly tracer?: ServerTracer | undefined
   readonly replica: () => ServerReplica
   /** Returns undefined on a standalone server. */

@@ -6,7 +6,6 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { EngineStatus } from '@quorate/consensus/engine/engine'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { isLearnerInSync } from '@quorate/consensus/quorum/health'
 import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import type { GroupStatus } from '@quorate/partition/model/commands'
@@ -36,7 +35,7 @@ export interface LeadershipParts {
   readonly partitions: PartitionHost | undefined
   readonly peers: Peers
   readonly tickTimeMs: number
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
 }
 
 interface LedGroup {

@@ -8,7 +8,6 @@
  * Compatibility: a stop signal drains the server first. Apache ZooKeeper exits at once.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { labelsIn } from '@quorate/consensus/quorum/server-label'
 import type { Ensemble } from '../../ensemble/ensemble.ts'
 import { carefulAnswerMs, type Questions } from '../../ensemble/peer-questions.ts'
@@ -42,7 +41,7 @@ export interface MaintenanceParts {
   readonly shedding: ConnectionShedding
   /** Undefined unless backups are scheduled. */
   readonly backups?: { flush(): Promise<void> | undefined } | undefined
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
 }
 
 interface Drain {

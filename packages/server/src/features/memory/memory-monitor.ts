@@ -8,7 +8,6 @@
  */
 import type { ServerConfig } from '@quorate/config/server-config'
 import { isBucketUrl } from '@quorate/config/storage/bucket-url'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { alignedDelayMs } from '../../event-loop/timers.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import { inMebibytes, memoryBudgetOf, structureBytesOf } from '../../memory/memory-budget.ts'
@@ -53,7 +52,7 @@ export interface MonitorParts {
   readonly pressure: SharedPressure
   /** A data group frees its garbage near the budget, but its level is that of its heap. Default false. */
   readonly isGroup?: boolean
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   /** Default: the real process. */
   readonly gauge?: MemoryGauge | undefined
 }
@@ -65,7 +64,7 @@ export class MemoryMonitor {
   /** Resolves when the monitor has no file call in flight. */
   limitRead: Promise<void> = Promise.resolve()
   readonly #config: MonitorParts['config']
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   readonly #gauge: MemoryGauge
   readonly #isGroup: boolean
   #level: MemoryLevel = 'ok'

@@ -3,7 +3,6 @@
  * state of an application that embeds the server. It starts with the first span.
  */
 import { Worker } from 'node:worker_threads'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { entryScript } from '@quorate/protocol/platform/entry-point'
 import type { LogSink } from '../../logging/server-log.ts'
 import { buildVersion } from '../../monitoring/server-version.ts'
@@ -12,7 +11,7 @@ import type { TracePart } from './trace-spans.ts'
 
 export interface ExportOptions extends TraceSettings {
   readonly serverId: number
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
 }
 
 export interface WorkerOptions {

@@ -1,5 +1,4 @@
 /** Reads `quorate.traces.endpoint` and the OpenTelemetry variables that decide whether and what a server traces. The SDK reads the others. */
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { LogSink } from '../../logging/server-log.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>
@@ -18,7 +17,7 @@ const defaultRatio = 0.001
 export function traceSettingsOf(
   setting: string | undefined,
   variables: Variables,
-  log: LogSink<LogCode>,
+  log: LogSink,
 ): TraceSettings | undefined {
   const read = (name: string): string | undefined => variables[`OTEL_${name}`]?.trim() || undefined
   const word = (name: string): string | undefined => read(name)?.toLowerCase()

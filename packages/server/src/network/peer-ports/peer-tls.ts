@@ -4,7 +4,6 @@ import { TLSSocket } from 'node:tls'
 import { type NameService, plainAddress } from '@quorate/client/node/host-resolver'
 import type { PeerTlsConfig } from '@quorate/config/security/peer-tls-config'
 import type { PeerLinkListener } from '@quorate/consensus/engine/peer-link'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { describeTlsError } from '@quorate/security/tls/tls-errors'
 import {
   assertTrusted,
@@ -28,7 +27,7 @@ export interface PeerTlsOptions {
   readonly config: PeerTlsConfig
   readonly credentials: Pick<TlsCredentials, 'contexts'>
   readonly memberships: Memberships
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   /** Default: the shared resolver. */
   readonly names?: NameService | undefined
 }
@@ -217,7 +216,7 @@ export class PeerTls implements ConnectionUpgrade {
 /** Outlives the restarts of a server on a full disk, each of which creates its own {@link PeerTls}. */
 export interface PeerTlsSource {
   readonly credentials: TlsCredentials
-  create(memberships: Memberships, log: LogSink<LogCode>): PeerTls
+  create(memberships: Memberships, log: LogSink): PeerTls
   /** When the certificate in use expires, in milliseconds since 1970. */
   expiresAtMs(): number
   close(): void

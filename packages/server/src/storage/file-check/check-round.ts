@@ -11,7 +11,6 @@ import { access, constants } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { EngineStatus } from '@quorate/consensus/engine/engine'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import {
   type DataFile,
   listLogs,
@@ -40,7 +39,7 @@ export interface RoundParts {
   readonly upkeep: FileUpkeep
   readonly snapshots: SnapshotManager
   readonly space: { hasOpenFinding: boolean }
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   readonly pacer: CheckPacer
   readonly verified: VerifiedFiles
   readonly signal: AbortSignal

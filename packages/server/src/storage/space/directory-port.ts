@@ -2,7 +2,6 @@
 import { rm, stat } from 'node:fs/promises'
 import type { ServerConfig } from '@quorate/config/server-config'
 import { isSameFileSystem } from '@quorate/config/storage/paths'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { SnapshotFile } from '@quorate/log/disk/data-directories'
 import type { Disk, Done, Reply } from '@quorate/log/disk/disk'
 import { fileKinds } from '@quorate/log/directory/file-kinds'
@@ -42,12 +41,12 @@ export class ServerDirectoryPort implements DirectoryPort {
   readonly config: ServerConfig
   readonly isStored: boolean
   readonly hasOneVolume: boolean
-  readonly report: LogSink<LogCode>['write']
+  readonly report: LogSink['write']
   #reading = new AbortController()
   /** The files that no longer change. Without purging, there can be thousands. */
   #settledByPath = new Map<string, Inode>()
 
-  constructor(disk: Disk, config: ServerConfig, log: LogSink<LogCode>) {
+  constructor(disk: Disk, config: ServerConfig, log: LogSink) {
     this.disk = disk
     this.config = config
     this.isStored = isStoredMode(config)

@@ -3,7 +3,6 @@
  * fast the log may grow. It removes nothing by itself.
  */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import type { Disk } from '@quorate/log/disk/disk'
 import type { Volume } from '@quorate/log/directory/file-kinds'
 import { bytesOf, ofKind } from '@quorate/log/directory/inventory'
@@ -32,7 +31,7 @@ export interface SpaceManagerParts {
   readonly config: ServerConfig
   readonly machine: Machine
   readonly disk: Disk
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   /** Set for a data group: the sums of the root group's tally. */
   readonly spaceSums?: BigInt64Array
   readonly compact: () => Promise<void> | undefined

@@ -1,6 +1,5 @@
 /** Tells the operator when the server cannot keep enough disk space free by itself. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { mayPurgeEarly } from '@quorate/log/directory/removal'
 import type { SpacePlan, VolumePlan } from '@quorate/replica/directory/space-plan'
 import type { LogSink } from '../../logging/server-log.ts'
@@ -13,13 +12,13 @@ const patienceMs = 30_000
 export class SpaceWarning {
   isLow = false
   readonly #config: ServerConfig
-  readonly #log: LogSink<LogCode>
+  readonly #log: LogSink
   #lowAtMs = -Infinity
   /** A lack of inodes has another remedy, so it is reported even while space is low. */
   #hasReportedInodes = false
   #atRiskSinceMs = Infinity
 
-  constructor(config: ServerConfig, log: LogSink<LogCode>) {
+  constructor(config: ServerConfig, log: LogSink) {
     this.#config = config
     this.#log = log
   }

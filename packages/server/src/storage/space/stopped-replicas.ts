@@ -1,7 +1,6 @@
 /** Frees disk space while a full disk keeps the replicas of a server from running. */
 import type { ServerConfig } from '@quorate/config/server-config'
 import { isSameFileSystem } from '@quorate/config/storage/paths'
-import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { replyOf } from '@quorate/log/disk/background'
 import { DataDirectory } from '@quorate/replica/directory/data-directory'
 import { runTask } from '@quorate/replica/directory/disk-task'
@@ -22,7 +21,7 @@ import { ServerDirectoryPort } from './directory-port.ts'
 export interface StoppedServer {
   readonly config: ServerConfig
   readonly machine: Machine
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink
   /** Those that it had when it stopped. */
   readonly problems: readonly DataProblem[]
 }
