@@ -9,7 +9,7 @@ import type { BackupStore } from './backup-store.ts'
 import { FolderDisk } from './folder-disk.ts'
 
 export interface TrialRequest {
-  /** The whole directory, a history or a backup. */
+  /** The whole directory, a chain or a backup. */
   readonly named: string
   readonly toTimeMs: number | undefined
 }
