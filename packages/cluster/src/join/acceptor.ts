@@ -1,20 +1,19 @@
 /** The accepting side of the join protocol, for one connection. Its host closes connections that take too long. */
 import type { Link } from '@quorate/client/core'
-import { type ClusterReply, type ClusterRequest, isRequest } from './messages.ts'
-import { parseJson } from '../json-shapes.ts'
+import { parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
+import { type ClusterReply, type ClusterRequest, requestSchema } from './messages.ts'
 import {
   FrameReader,
   frameOf,
-  type Hello,
-  isHello,
+  helloSchema,
   isProven,
-  isSigned,
+  signedSchema,
   type JoinCredential,
   joinVersion,
   joinWord,
   proofOf,
   requestBytesMax,
-  type Signed,
   toggleEncryption,
 } from './wire.ts'
 
@@ -52,20 +51,20 @@ export class JoinAcceptor {
   }
 
   #greeted(value: unknown): void {
-    if (!isHello(value)) return this.#end()
+    if (!v.is(helloSchema, value)) return this.#end()
     const hello = { version: joinVersion, nonce: this.#ports.credential.nonce() }
-    this.#transcript.push((value as Hello).nonce, hello.nonce)
+    this.#transcript.push(value.nonce, hello.nonce)
     this.#link.send(frameOf(hello))
   }
 
   #requested(value: unknown): void {
-    if (!isSigned(value)) return this.#end()
-    if (!isProven(this.#ports.credential, this.#transcript, value as Signed)) {
+    if (!v.is(signedSchema, value)) return this.#end()
+    if (!isProven(this.#ports.credential, this.#transcript, value)) {
       this.#ports.unauthorized()
       return this.#end({ isUnauthorized: true, reason: this.#ports.reason })
     }
     this.#isReading = false
-    void this.#reply((value as Signed).body)
+    void this.#reply(value.body)
   }
 
   async #reply(request: string): Promise<void> {
@@ -76,12 +75,12 @@ export class JoinAcceptor {
   }
 
   async #answer(request: unknown): Promise<ClusterReply> {
-    if (!isRequest(request)) {
+    if (!v.is(requestSchema, request)) {
       const reason = 'The request is not valid. Check that both servers run the same release.'
       return { type: 'refused', code: 'JOIN_REFUSED', reason }
     }
     try {
-      return await this.#ports.answer(request as ClusterRequest)
+      return await this.#ports.answer(request)
     } catch (error) {
       return { type: 'busy', reason: (error as Error).message }
     }

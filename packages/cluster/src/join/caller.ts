@@ -1,22 +1,21 @@
 /** The calling side of the join protocol. */
 import type { Clock, Transport } from '@quorate/client/core'
 import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
+import { parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
 import { JoinError, type JoinErrorCode } from './join-error.ts'
-import { type ClusterReply, type ClusterRequest, isReply } from './messages.ts'
-import { isText, oneOf, optional, parseJson, shape } from '../json-shapes.ts'
+import { type ClusterReply, type ClusterRequest, replySchema } from './messages.ts'
 import {
   FrameReader,
   frameOf,
-  type Hello,
-  isHello,
+  helloSchema,
   isProven,
-  isSigned,
+  signedSchema,
   type JoinCredential,
   joinVersion,
   joinWord,
   proofOf,
   replyBytesMax,
-  type Signed,
   toggleEncryption,
 } from './wire.ts'
 
@@ -42,7 +41,10 @@ export interface Answer {
 }
 
 const callTimeoutMs = 8_000
-const isUnauthorized = shape({ isUnauthorized: oneOf(true), reason: optional(isText) })
+const unauthorizedSchema = v.object({
+  isUnauthorized: v.literal(true),
+  reason: v.optional(v.string()),
+})
 const foreignReply = 'its reply is not part of the join protocol'
 
 export class JoinCaller {
@@ -190,8 +192,8 @@ class Call {
   }
 
   #greeted(value: unknown): Outcome | undefined {
-    if (!isHello(value)) return unreachable(foreignReply)
-    const { version, nonce } = value as Hello
+    if (!v.is(helloSchema, value)) return unreachable(foreignReply)
+    const { version, nonce } = value
     if (version !== joinVersion)
       return unreachable(`it uses version ${version} of the join protocol, not ${joinVersion}`)
     this.#transcript.push(nonce, this.#body)
@@ -200,17 +202,17 @@ class Call {
   }
 
   #replied(value: unknown): Outcome {
-    if (isUnauthorized(value)) {
+    if (v.is(unauthorizedSchema, value)) {
       // The reason is not signed, so it is only quoted, and cannot control a terminal.
-      const reason = (value as { reason?: string }).reason?.slice(0, 1_000).replace(/[^ -~]/g, '?')
+      const reason = value.reason?.slice(0, 1_000).replace(/[^ -~]/g, '?')
       return unauthorized(reason ? `it refused this caller: "${reason}"` : 'it refused this caller')
     }
-    if (!isSigned(value)) return unreachable(foreignReply)
-    if (!isProven(this.#credential, this.#transcript, value as Signed))
+    if (!v.is(signedSchema, value)) return unreachable(foreignReply)
+    if (!isProven(this.#credential, this.#transcript, value))
       return unauthorized('it could not prove that it has the join secret')
-    const reply = parseJson((value as Signed).body)
-    if (!isReply(reply)) return unreachable(foreignReply)
-    return toggleEncryption(reply as ClusterReply, this.#credential, this.#transcript)
+    const reply = parseJson(value.body)
+    if (!v.is(replySchema, reply)) return unreachable(foreignReply)
+    return toggleEncryption(reply, this.#credential, this.#transcript)
   }
 }
 

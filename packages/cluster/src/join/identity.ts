@@ -1,6 +1,8 @@
 /** Who a server is, and the stored form of that: one JSON object with a `format` field. */
+import { parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
 import { JoinError } from './join-error.ts'
-import { isCount, isName, oneOf, optional, parseJson, shape } from '../json-shapes.ts'
+import { count, label } from '../json-schemas.ts'
 
 export const identityFormat = 1
 
@@ -23,14 +25,18 @@ export interface MemberIdentity {
 
 export type ServerIdentity = JoiningIdentity | MemberIdentity
 
-const hasFormat = shape({ format: isCount })
-const isJoining = shape({ state: oneOf('joining'), uuid: isName, clusterId: optional(isName) })
-const isMember = shape({
-  state: oneOf('member', 'retired'),
-  uuid: isName,
-  clusterId: isName,
-  serverId: isCount,
-  joinedVersion: isCount,
+const formatSchema = v.object({ format: count })
+const joiningSchema = v.object({
+  state: v.literal('joining'),
+  uuid: label,
+  clusterId: v.optional(label),
+})
+const memberSchema = v.object({
+  state: v.picklist(['member', 'retired']),
+  uuid: label,
+  clusterId: label,
+  serverId: count,
+  joinedVersion: count,
 })
 
 export function formatIdentity(identity: ServerIdentity): string {
@@ -43,7 +49,7 @@ export function formatIdentity(identity: ServerIdentity): string {
  */
 export function parseIdentity(text: string, path: string): ServerIdentity {
   const value = parseJson(text.replace(/^\uFEFF/, ''))
-  if (hasFormat(value)) {
+  if (v.is(formatSchema, value)) {
     const { format, ...identity } = value as ServerIdentity & { readonly format: number }
     if (format !== identityFormat) {
       throw new JoinError(
@@ -51,7 +57,7 @@ export function parseIdentity(text: string, path: string): ServerIdentity {
         `${path} has format ${format}, but this release reads only format ${identityFormat}. Upgrade this server.`,
       )
     }
-    if (isJoining(identity) || isMember(identity)) return identity
+    if (v.is(joiningSchema, identity) || v.is(memberSchema, identity)) return identity
   }
   throw new JoinError(
     'JOIN_IDENTITY_BAD',

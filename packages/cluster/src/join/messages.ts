@@ -1,24 +1,14 @@
 /** The requests and replies of the join protocol. Every request can be repeated without further effect. */
 import type { HostPort } from '@quorate/protocol/peer/host-port'
+import * as v from 'valibot'
 import type { Applicant } from '../registry/id-allocation.ts'
 import {
-  isSessionSecret,
-  isSessionTerms,
+  sessionSecretSchema,
+  sessionTermsSchema,
   type SessionSecret,
   type SessionTerms,
 } from './session-secret.ts'
-import {
-  type Check,
-  isCount,
-  isFlag,
-  isName,
-  isText,
-  listOf,
-  oneOf,
-  optional,
-  shape,
-  variants,
-} from '../json-shapes.ts'
+import { count, label } from '../json-schemas.ts'
 
 /** A member, as it describes itself when it asks whether it still is one. */
 export interface MemberClaim {
@@ -150,67 +140,72 @@ export type ClusterReply =
   /** The request may succeed later. */
   | { readonly type: 'busy'; readonly reason: string }
 
-const maybeName = optional(isName)
-const isPasswordHex: Check = (value) =>
-  typeof value === 'string' && /^(?:[\da-f]{2}){1,1024}$/.test(value)
+const maybeLabel = v.optional(label)
+const passwordHex = v.pipe(v.string(), v.regex(/^(?:[\da-f]{2}){1,1024}$/))
 
-const isNotice = shape({
-  clusterId: isName,
-  line: isText,
-  isServing: isFlag,
-  addresses: listOf(
-    shape({ host: isText, port: (value) => isCount(value) && (value as number) <= 0xffff }),
-  ),
+const noticeSchema = v.object({
+  clusterId: label,
+  line: v.string(),
+  isServing: v.boolean(),
+  addresses: v.array(v.object({ host: v.string(), port: v.pipe(count, v.maxValue(0xffff)) })),
 })
 
-export const isRequest: Check = variants({
-  probe: {
-    claim: optional(shape({ serverId: isCount, uuid: maybeName, version: isCount })),
-    notice: optional(isNotice),
-  },
-  join: {
-    uuid: isName,
-    line: isText,
-    engine: isName,
-    zone: maybeName,
-    isObserverOnly: optional(isFlag),
-    clusterId: maybeName,
-    sessions: optional(isSessionTerms),
-    canEnforce: optional(isFlag),
-  },
-  leave: { serverId: isCount, uuid: maybeName, dryRun: isFlag },
-  drain: { serverId: isCount },
-})
+export const requestSchema: v.GenericSchema<ClusterRequest> = v.variant('type', [
+  v.object({
+    type: v.literal('probe'),
+    claim: v.optional(v.object({ serverId: count, uuid: maybeLabel, version: count })),
+    notice: v.optional(noticeSchema),
+  }),
+  v.object({
+    type: v.literal('join'),
+    uuid: label,
+    line: v.string(),
+    engine: label,
+    zone: maybeLabel,
+    isObserverOnly: v.optional(v.boolean()),
+    clusterId: maybeLabel,
+    sessions: v.optional(sessionTermsSchema),
+    canEnforce: v.optional(v.boolean()),
+  }),
+  v.object({ type: v.literal('leave'), serverId: count, uuid: maybeLabel, dryRun: v.boolean() }),
+  v.object({ type: v.literal('drain'), serverId: count }),
+])
 
-export const isReply: Check = variants({
-  waiting: {
-    uuid: isName,
-    line: isText,
-    mayBootstrap: isFlag,
-    knowsCluster: isFlag,
-    isRestored: optional(isFlag),
-  },
-  member: {
-    serverId: isCount,
-    uuid: maybeName,
-    clusterId: maybeName,
-    isServing: isFlag,
-    membership: isText,
-    isRemoved: isFlag,
-    canProve: optional(isFlag),
-  },
-  joined: {
-    serverId: isCount,
-    clusterId: isName,
-    membership: isText,
-    sessionSecret: optional(isSessionSecret),
-    adminPasswordHex: optional(isPasswordHex),
-    isProofRequired: optional(isFlag),
-  },
-  refused: { code: oneOf(...refusalCodes), reason: isText },
-  planned: { steps: listOf(shape({ action: isText, serverId: isCount, reason: isText })) },
-  absent: {},
-  'not-leader': {},
-  draining: { isDrained: isFlag },
-  busy: { reason: isText },
-})
+export const replySchema: v.GenericSchema<ClusterReply> = v.variant('type', [
+  v.object({
+    type: v.literal('waiting'),
+    uuid: label,
+    line: v.string(),
+    mayBootstrap: v.boolean(),
+    knowsCluster: v.boolean(),
+    isRestored: v.optional(v.boolean()),
+  }),
+  v.object({
+    type: v.literal('member'),
+    serverId: count,
+    uuid: maybeLabel,
+    clusterId: maybeLabel,
+    isServing: v.boolean(),
+    membership: v.string(),
+    isRemoved: v.boolean(),
+    canProve: v.optional(v.boolean()),
+  }),
+  v.object({
+    type: v.literal('joined'),
+    serverId: count,
+    clusterId: label,
+    membership: v.string(),
+    sessionSecret: v.optional(sessionSecretSchema),
+    adminPasswordHex: v.optional(passwordHex),
+    isProofRequired: v.optional(v.boolean()),
+  }),
+  v.object({ type: v.literal('refused'), code: v.picklist(refusalCodes), reason: v.string() }),
+  v.object({
+    type: v.literal('planned'),
+    steps: v.array(v.object({ action: v.string(), serverId: count, reason: v.string() })),
+  }),
+  v.object({ type: v.literal('absent') }),
+  v.object({ type: v.literal('not-leader') }),
+  v.object({ type: v.literal('draining'), isDrained: v.boolean() }),
+  v.object({ type: v.literal('busy'), reason: v.string() }),
+])

@@ -2,7 +2,7 @@
  * The secret from which an ensemble derives its session passwords, as the join protocol hands it to a new member. A server is
  * admitted only if clients can move between it and the member that admits it.
  */
-import { type Check, oneOf, optional, shape } from '../json-shapes.ts'
+import * as v from 'valibot'
 
 /** The steps from computed passwords to secret ones. Servers on neighbouring steps accept each other's passwords. */
 export const sessionProtections = ['off', 'accept', 'issue', 'require'] as const
@@ -21,13 +21,16 @@ export interface SessionTerms {
   readonly keyId?: string | undefined
 }
 
-const isProtection = oneOf(...sessionProtections)
-const isKey: Check = (value) => typeof value === 'string' && /^[\da-f]{64}$/.test(value)
+const protectionSchema = v.picklist(sessionProtections)
+const keyHex = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/))
 
-export const isSessionSecret: Check = shape({ protection: isProtection, key: isKey })
-export const isSessionTerms: Check = shape({
-  protection: optional(isProtection),
-  keyId: optional(isKey),
+export const sessionSecretSchema: v.GenericSchema<SessionSecret> = v.object({
+  protection: protectionSchema,
+  key: keyHex,
+})
+export const sessionTermsSchema: v.GenericSchema<SessionTerms> = v.object({
+  protection: v.optional(protectionSchema),
+  keyId: v.optional(keyHex),
 })
 
 /**

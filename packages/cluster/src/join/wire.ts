@@ -12,8 +12,10 @@
 import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { secretTextsEqual } from '@quorate/protocol/platform/secrets-equal'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import { parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
 import type { ClusterReply } from './messages.ts'
-import { type Check, isCount, isName, isText, parseJson, shape } from '../json-shapes.ts'
+import { count, label } from '../json-schemas.ts'
 
 export const joinWord = 'join'
 export const joinVersion = 1
@@ -38,8 +40,11 @@ export interface Signed {
   readonly proof: string
 }
 
-export const isHello: Check = shape({ version: isCount, nonce: isName })
-export const isSigned: Check = shape({ body: isText, proof: isText })
+export const helloSchema: v.GenericSchema<Hello> = v.object({ version: count, nonce: label })
+export const signedSchema: v.GenericSchema<Signed> = v.object({
+  body: v.string(),
+  proof: v.string(),
+})
 
 /** @param transcript the two nonces and the bodies so far, in the order in which they were sent */
 export function proofOf(credential: JoinCredential, transcript: readonly string[]): string {

@@ -16,17 +16,16 @@ import type {
 } from '@quorate/consensus/engine/peer-link'
 import type { LogSink } from '@quorate/protocol/log-codes/log-sink'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
-import { parseJson } from '../json-shapes.ts'
+import { parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
 import {
   type Call,
-  type Challenge,
-  hasProofs,
-  isCall,
-  isChallenge,
-  isRefusal,
+  proofLineSchema,
+  callSchema,
+  challengeSchema,
+  refusalSchema,
   type ProofLine,
   ProofLines,
-  type Refusal,
 } from './proof-lines.ts'
 import type { ProofPolicy } from './proof-policy.ts'
 
@@ -93,10 +92,10 @@ export class ProofGate {
     const pass = (): void => this.#release(lines).handOver(this.#admitted(link, exchange, admit))
     const lines: ProofLines = new ProofLines(link, {
       line: (value) => {
-        if (!hasProofs(value)) return refuse('absent')
+        if (!v.is(proofLineSchema, value)) return refuse('absent')
         if (exchange !== undefined)
-          return this.#isConfirmed(link, exchange, value as ProofLine) ? pass() : refuse('secret')
-        const outcome = this.#challenge(lines, port, value as ProofLine)
+          return this.#isConfirmed(link, exchange, value) ? pass() : refuse('secret')
+        const outcome = this.#challenge(lines, port, value)
         if (typeof outcome === 'string') refuse(outcome)
         else exchange = outcome
       },
@@ -151,8 +150,7 @@ export class ProofGate {
       }
       const lines: ProofLines = new ProofLines(link, {
         line: (value) => {
-          if (isRefusal(value))
-            return unproven((value as Refusal).refused, (value as Refusal).isOptional)
+          if (v.is(refusalSchema, value)) return unproven(value.refused, value.isOptional)
           const exchange = this.#confirm(lines, target, call, value)
           if (exchange === undefined) return unproven('secret')
           step = undefined
@@ -202,8 +200,8 @@ export class ProofGate {
     { body, proofs }: ProofLine,
   ): Exchange | keyof typeof reasons {
     const policy = this.#policy
-    const call = parseJson(body) as Call
-    if (!isCall(call)) return 'absent'
+    const call = parseJson(body)
+    if (!v.is(callSchema, call)) return 'absent'
     if (!policy.isOwnEnsemble(call.clusterId)) return 'ensemble'
     if (call.to !== policy.options.serverId || call.port !== port) return 'address'
     const { keys, currentCount } = policy.keysFor(lines.link)
@@ -224,15 +222,15 @@ export class ProofGate {
 
   /** Checks the second line, and sends the third. */
   #confirm(lines: ProofLines, target: Target, call: string, value: unknown): Exchange | undefined {
-    if (!hasProofs(value)) return undefined
+    if (!v.is(proofLineSchema, value)) return undefined
     const policy = this.#policy
-    const { body, proofs } = value as ProofLine
+    const { body, proofs } = value
     const bodies = [call, body]
     const key = policy
       .keysFor(lines.link)
       .keys.find((each) => policy.find(each, bodies, proofs) === 0)
-    const challenge = parseJson(body) as Challenge
-    if (key === undefined || !isChallenge(challenge)) return undefined
+    const challenge = parseJson(body)
+    if (key === undefined || !v.is(challengeSchema, challenge)) return undefined
     lines.send({ body: '', proofs: [policy.prove(key, [...bodies, ''])] })
     return { peerId: target.serverId, key, bodies, isCurrent: challenge.currentCount > 0 }
   }

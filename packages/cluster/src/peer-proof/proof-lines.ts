@@ -13,18 +13,9 @@
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus/engine/peer-link'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
-import {
-  type Check,
-  isCount,
-  isFlag,
-  isName,
-  isText,
-  listOf,
-  oneOf,
-  optional,
-  parseJson,
-  shape,
-} from '../json-shapes.ts'
+import { parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
+import { count, label } from '../json-schemas.ts'
 
 export interface Challenge {
   readonly nonce: string
@@ -50,19 +41,22 @@ export interface Refusal {
   readonly isOptional: boolean
 }
 
-const challengeFields = { nonce: isName, currentCount: isCount }
-export const isChallenge: Check = shape(challengeFields)
-export const isCall: Check = shape({
+const challengeFields = { nonce: label, currentCount: count }
+export const challengeSchema: v.GenericSchema<Challenge> = v.object(challengeFields)
+export const callSchema: v.GenericSchema<Call> = v.object({
   ...challengeFields,
-  clusterId: optional(isName),
-  from: isCount,
-  to: isCount,
-  port: isName,
+  clusterId: v.optional(label),
+  from: count,
+  to: count,
+  port: label,
 })
-export const hasProofs: Check = shape({ body: isText, proofs: listOf(isText) })
-export const isRefusal: Check = shape({
-  refused: oneOf('ensemble', 'secret', 'address'),
-  isOptional: isFlag,
+export const proofLineSchema: v.GenericSchema<ProofLine> = v.object({
+  body: v.string(),
+  proofs: v.array(v.string()),
+})
+export const refusalSchema: v.GenericSchema<Refusal> = v.object({
+  refused: v.picklist(['ensemble', 'secret', 'address']),
+  isOptional: v.boolean(),
 })
 
 const prefix = '?quorate/proof '

@@ -1,47 +1,38 @@
 /** The stored form of the registry: one JSON object with a `format` field. */
+import { parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
 import { ClusterError } from '../cluster-error.ts'
 import type { RegistryState } from './registry-state.ts'
-import {
-  type Check,
-  isCount,
-  isFlag,
-  isName,
-  isText,
-  listOf,
-  oneOf,
-  optional,
-  parseJson,
-  shape,
-} from '../json-shapes.ts'
+import { count, label } from '../json-schemas.ts'
 
 /** Servers let only a superuser write to this node and below it. */
 export const clusterPath = '/zookeeper/cluster'
 export const registryPath = '/zookeeper/cluster/registry'
 export const registryFormat = 1
 
-const checks: Record<keyof RegistryState, Check> = {
-  clusterId: isName,
-  members: listOf(
-    shape({
-      id: isCount,
-      uuid: optional(isName),
-      zone: optional(isName),
-      isObserverOnly: optional(isFlag),
-      hasAgent: optional(isFlag),
-      isReplaced: optional(isFlag),
-      state: oneOf('joining', 'active', 'leaving'),
+const schemaByField: Record<keyof RegistryState, v.GenericSchema> = {
+  clusterId: label,
+  members: v.array(
+    v.object({
+      id: count,
+      uuid: v.optional(label),
+      zone: v.optional(label),
+      isObserverOnly: v.optional(v.boolean()),
+      hasAgent: v.optional(v.boolean()),
+      isReplaced: v.optional(v.boolean()),
+      state: v.picklist(['joining', 'active', 'leaving']),
     }),
   ),
-  retired: listOf(shape({ id: isCount, uuid: optional(isName) })),
-  founders: optional(listOf(isText)),
-  isGrowing: optional(isFlag),
-  wantedObservers: optional(isCount),
-  decisions: listOf(
-    shape({
-      atMs: Number.isFinite,
-      action: isText,
-      serverId: optional(isCount),
-      reason: isText,
+  retired: v.array(v.object({ id: count, uuid: v.optional(label) })),
+  founders: v.optional(v.array(v.string())),
+  isGrowing: v.optional(v.boolean()),
+  wantedObservers: v.optional(count),
+  decisions: v.array(
+    v.object({
+      atMs: v.pipe(v.number(), v.finite()),
+      action: v.string(),
+      serverId: v.optional(count),
+      reason: v.string(),
     }),
   ),
 }
@@ -57,7 +48,7 @@ export function formatRegistry(state: RegistryState): string {
 export function parseRegistry(text: string): RegistryState {
   const value = parseJson(text)
   if (value === undefined) throw damaged('it is not JSON')
-  if (!shape({ format: isCount })(value)) throw damaged('it has no format version')
+  if (!v.is(v.object({ format: count }), value)) throw damaged('it has no format version')
   const { format, ...state } = value as Record<string, unknown>
   if (format !== registryFormat) {
     throw new ClusterError(
@@ -65,8 +56,8 @@ export function parseRegistry(text: string): RegistryState {
       `${registryPath} has format ${format as number}, but this release reads only format ${registryFormat}. Upgrade this server.`,
     )
   }
-  for (const [name, check] of Object.entries(checks)) {
-    if (!check(state[name])) throw damaged(`its field "${name}" is invalid`)
+  for (const [name, schema] of Object.entries(schemaByField)) {
+    if (!v.is(schema, state[name])) throw damaged(`its field "${name}" is invalid`)
   }
   return state as unknown as RegistryState
 }

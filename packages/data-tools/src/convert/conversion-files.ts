@@ -12,8 +12,9 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
 import { membershipInNode } from '@quorate/consensus/quorum/parse-membership'
 import { conversionFileName, readSmallFile } from '@quorate/server/storage/data-engine'
-import { type Check, isCount, isText, listOf, shape } from '@quorate/cluster/json-shapes'
 import { parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
+import { count } from '@quorate/cluster/json-schemas'
 import { ConvertError, type ConvertErrorCode } from './convert-error.ts'
 
 /** Server ids in ascending order. */
@@ -119,106 +120,91 @@ export function recordPath(dataDir: string): string {
 
 /** @throws ConvertError CONVERT_SERVER_UNUSABLE */
 export function readRecord(disk: Disk, dataDir: string): ConversionRecord | undefined {
-  return readJson(disk, recordPath(dataDir), isRecord, 'CONVERT_SERVER_UNUSABLE')
+  return readJson(disk, recordPath(dataDir), recordSchema, 'CONVERT_SERVER_UNUSABLE')
 }
 
 /** @throws ConvertError CONVERT_EXCHANGE_UNUSABLE */
 export function readReport(disk: Disk, path: string): ServerReport | undefined {
-  return readJson(disk, path, isReport, 'CONVERT_EXCHANGE_UNUSABLE')
+  return readJson(disk, path, reportSchema, 'CONVERT_EXCHANGE_UNUSABLE')
 }
 
 function readJson<T>(
   disk: Disk,
   path: string,
-  isValid: (value: unknown) => value is T,
+  schema: v.GenericSchema<T>,
   code: ConvertErrorCode,
 ): T | undefined {
   const text = readSmallFile(disk, dirname(path), basename(path))
   if (text === undefined) return undefined
   const value = parseJson(text)
-  if (isValid(value)) return value
+  if (v.is(schema, value)) return value
   throw new ConvertError(
     code,
     `${path} is damaged, or was written by a newer version of Quorate. Restore the file, or use that version.`,
   )
 }
 
-const isIdList = listOf(isCount)
-const isId: Check = (value) => typeof value === 'string' && /^[0-9a-f]{16}$/.test(value)
-const isFormat: Check = (value) => value === 1 || value === 2
-const isMembership: Check = (value) =>
-  typeof value === 'string' && membershipInNode(value) !== undefined
-const isEngine: Check = (value) => consensusNames.some((name) => name === value)
+const serverIds = v.array(count)
+const hexId = v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/))
+const formatSchema = v.picklist([1, 2])
+const engineSchema = v.picklist(consensusNames)
+const membershipText = v.pipe(
+  v.string(),
+  v.check((text) => membershipInNode(text) !== undefined),
+)
 
-function orNull(check: Check): Check {
-  return (value) => value === null || check(value)
+const ledgerEntries = {
+  from: v.nullable(engineSchema),
+  clusterId: v.nullable(hexId),
+  historyEpoch: count,
+  highestEpoch: count,
+  lastZxid: count,
+  lastTimeMs: v.nullable(v.pipe(v.number(), v.finite())),
+  isIntact: v.boolean(),
 }
 
-function hasShape<T>(value: unknown, fields: Readonly<Record<keyof T, Check>>): value is T {
-  return shape(fields)(value)
-}
+const reportSchema: v.GenericSchema<ServerReport> = v.object({
+  ...ledgerEntries,
+  format: formatSchema,
+  serverId: count,
+  token: hexId,
+  to: engineSchema,
+  voters: serverIds,
+  observers: serverIds,
+  without: serverIds,
+  partitions: v.exactOptional(
+    v.object({
+      patterns: v.array(v.string()),
+      layoutId: v.nullable(count),
+      foundedGroups: v.array(count),
+      replicas: v.array(
+        v.object({ ...ledgerEntries, group: count, layoutId: count, membership: membershipText }),
+      ),
+    }),
+  ),
+})
 
-const ledgerShape: Readonly<Record<keyof LedgerReport, Check>> = {
-  from: orNull(isEngine),
-  clusterId: orNull(isId),
-  historyEpoch: isCount,
-  highestEpoch: isCount,
-  lastZxid: isCount,
-  lastTimeMs: orNull(Number.isFinite),
-  isIntact: (flag) => typeof flag === 'boolean',
-}
+const decisionEntries = { sourceId: count, lastZxid: count, epoch: count, clusterId: hexId }
 
-function isReport(value: unknown): value is ServerReport {
-  return hasShape<ServerReport>(value, {
-    ...ledgerShape,
-    format: isFormat,
-    serverId: isCount,
-    token: isId,
-    to: isEngine,
-    voters: isIdList,
-    observers: isIdList,
-    without: isIdList,
-    partitions: (partitions) => partitions === undefined || isPartitionReport(partitions),
-  })
-}
+const decisionSchema: v.GenericSchema<Decision> = v.object({
+  ...decisionEntries,
+  partitions: v.exactOptional(
+    v.object({
+      patterns: v.array(v.string()),
+      layoutId: count,
+      groups: v.array(v.object({ ...decisionEntries, group: count, membership: membershipText })),
+    }),
+  ),
+})
 
-function isPartitionReport(value: unknown): boolean {
-  const fields = { ...ledgerShape, group: isCount, layoutId: isCount, membership: isMembership }
-  return hasShape<PartitionReport>(value, {
-    patterns: listOf(isText),
-    layoutId: orNull(isCount),
-    foundedGroups: isIdList,
-    replicas: listOf((replica) => hasShape<ReplicaReport>(replica, fields)),
-  })
-}
-
-const decisionShape = { sourceId: isCount, lastZxid: isCount, epoch: isCount, clusterId: isId }
-
-function isDecision(value: unknown): value is Decision {
-  return hasShape<Decision>(value, {
-    ...decisionShape,
-    partitions: (partitions) => partitions === undefined || isPartitionDecision(partitions),
-  })
-}
-
-function isPartitionDecision(value: unknown): boolean {
-  const fields = { ...decisionShape, group: isCount, membership: isMembership }
-  return hasShape<PartitionDecision>(value, {
-    patterns: listOf(isText),
-    layoutId: isCount,
-    groups: listOf((group) => hasShape<GroupDecision>(group, fields)),
-  })
-}
-
-function isRecord(value: unknown): value is ConversionRecord {
-  return (
-    hasShape<ConversionRecord>(value, {
-      format: isFormat,
-      phase: (phase) => phases.some((each) => each === phase),
-      command: isText,
-      report: isReport,
-      currentEpochBefore: orNull(isText),
-      decision: orNull(isDecision),
-    }) && (value.phase === 'frozen') === (value.decision === null)
-  )
-}
+const recordSchema: v.GenericSchema<ConversionRecord> = v.pipe(
+  v.object({
+    format: formatSchema,
+    phase: v.picklist(phases),
+    command: v.string(),
+    report: reportSchema,
+    currentEpochBefore: v.nullable(v.string()),
+    decision: v.nullable(decisionSchema),
+  }),
+  v.check(({ phase, decision }) => (phase === 'frozen') === (decision === null)),
+)

@@ -1,30 +1,28 @@
 /** Checks a request of `OpCode.partitionAdmin`. Unknown fields are ignored, so that a later release can add some. */
 import { pathProblem } from '@quorate/protocol/client/path'
 import { isJsonObject, parseJson } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
 import { type AdminCall, unitPageLengthMax } from './admin-messages.ts'
 
 export const requestLengthMax = 65_536
 
-interface Field {
-  readonly expected: string
-  readonly isValid: (value: unknown) => boolean
-  readonly isOptional?: boolean
-}
-
-const path: Field = {
-  expected: 'an absolute path',
-  isValid: (value) => typeof value === 'string' && pathProblem(value) === undefined,
-}
+const path = v.message(
+  v.pipe(
+    v.string(),
+    v.check((text) => pathProblem(text) === undefined),
+  ),
+  'an absolute path',
+)
 const group = integer(0, 2 ** 31 - 1)
 
-const fieldsByType = new Map<unknown, Readonly<Record<string, Field>>>([
+const fieldsByType = new Map<unknown, Readonly<Record<string, v.GenericSchema>>>([
   ['overview', {}],
   [
     'units',
     {
-      after: optional(path),
-      limit: optional(integer(1, unitPageLengthMax)),
-      group: optional(group),
+      after: v.optional(path),
+      limit: v.optional(integer(1, unitPageLengthMax)),
+      group: v.optional(group),
     },
   ],
   ['unit', { unit: path }],
@@ -40,10 +38,10 @@ export function parseAdminCall(text: string): AdminCall | string {
   const fields = fieldsByType.get(request['type'])
   if (fields === undefined)
     return `The type is ${shown(request['type'])}. Use one of ${[...fieldsByType.keys()].join(', ')}.`
-  for (const [name, { expected, isValid, isOptional }] of Object.entries(fields)) {
-    const value = request[name]
-    if (value === undefined ? isOptional !== true : !isValid(value))
-      return `The field ${name} is ${shown(value)}, and must be ${expected}.`
+  for (const [name, schema] of Object.entries(fields)) {
+    const { issues } = v.safeParse(schema, request[name])
+    if (issues !== undefined)
+      return `The field ${name} is ${shown(request[name])}, and must be ${issues[0].message}.`
   }
   return request as AdminCall
 }
@@ -53,16 +51,9 @@ function parseObject(text: string): Readonly<Record<string, unknown>> | undefine
   return isJsonObject(value) ? value : undefined
 }
 
-function integer(min: number, max: number): Field {
-  return {
-    expected: `a whole number from ${min} to ${max}`,
-    isValid: (value) =>
-      Number.isInteger(value) && (value as number) >= min && (value as number) <= max,
-  }
-}
-
-function optional(field: Field): Field {
-  return { ...field, isOptional: true }
+function integer(min: number, max: number): v.GenericSchema<number> {
+  const schema = v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max))
+  return v.message(schema, `a whole number from ${min} to ${max}`)
 }
 
 function shown(value: unknown): string {

@@ -9,9 +9,9 @@ import { readFileSync } from 'node:fs'
 import { rename, unlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { JoinError } from '@quorate/cluster/join/join-error'
-import { isText, listOf, shape } from '@quorate/cluster/json-shapes'
 import { parseJson } from '@quorate/protocol/platform/json'
 import { formatHostPort, type HostPort, parseHostPort } from '@quorate/protocol/peer/host-port'
+import * as v from 'valibot'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { syncDirectory } from '../disk/durable-directory.ts'
 import type { LogSink } from '../logging/server-log.ts'
@@ -28,15 +28,15 @@ export interface FormerMembersOptions {
   readonly log: LogSink
 }
 
-interface Content {
-  readonly credential: string
-  readonly addresses: readonly string[]
-}
-
-const isContent = shape({
-  format: (value) => value === format,
-  credential: isText,
-  addresses: listOf((value) => typeof value === 'string' && parseHostPort(value) !== undefined),
+const contentSchema = v.object({
+  format: v.literal(format),
+  credential: v.string(),
+  addresses: v.array(
+    v.pipe(
+      v.string(),
+      v.check((text) => parseHostPort(text) !== undefined),
+    ),
+  ),
 })
 
 export class FormerMembersFile {
@@ -62,13 +62,13 @@ export class FormerMembersFile {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
     }
-    if (!isContent(value)) {
+    if (!v.is(contentSchema, value)) {
       throw new JoinError(
         'JOIN_IDENTITY_BAD',
         `${this.path} shows that this server has been a member of an ensemble, but the file is unreadable, damaged or from a later release. Delete it, and name the other members in --join if they still exist.`,
       )
     }
-    const { credential, addresses } = value as Content
+    const { credential, addresses } = value
     return credential === this.#credential ? addresses.map((text) => parseHostPort(text)!) : []
   }
 

@@ -2,11 +2,9 @@
 import { isValidPath } from '@quorate/protocol/client/path'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
 import { isJsonObject } from '@quorate/protocol/platform/json'
+import * as v from 'valibot'
 import type { CommandName, Commands } from '../../model/commands.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'
-
-type Check = (value: unknown, patterns: UnitPatterns) => boolean
-type Shape = Readonly<Record<string, Check>>
 
 /** The most sessions in one `attachOwners`. */
 export const ownersPerCommandMax = 1_000
@@ -14,57 +12,69 @@ const textLengthMax = 4_096
 const listLengthMax = 1_024
 const pauseMsMax = 600_000
 
-const count: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
-const positive: Check = (value, patterns) => count(value, patterns) && value !== 0
-const durationMs: Check = (value) => Number.isFinite(value) && (value as number) >= 0
-const flag: Check = (value) => typeof value === 'boolean'
-const text: Check = (value) => typeof value === 'string' && value.length <= textLengthMax
-const session: Check = (value) =>
-  typeof value === 'string' && /^0x[1-9a-f][\da-f]{0,15}$/.test(value)
-const unit: Check = (value, patterns) => {
-  if (typeof value !== 'string' || patterns.unitOf(value) !== value) return false
-  const bytes = utf8Encode(value)
-  return isValidPath(bytes, 0, bytes.length)
-}
-const servers: Check = (value, patterns) =>
-  listOf(count)(value, patterns) && new Set(value as unknown[]).size === (value as unknown[]).length
-const someServers: Check = (value, patterns) =>
-  servers(value, patterns) && (value as unknown[]).length > 0
-const positions: Check = (value, patterns) =>
-  isJsonObject(value) &&
-  Object.entries(value).every(([id, at]) => /^(?:0|[1-9]\d{0,14})$/.test(id) && count(at, patterns))
-const groupRecord = objectOf({
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+const positive = v.pipe(count, v.minValue(1))
+const durationMs = v.pipe(v.number(), v.finite(), v.minValue(0))
+const flag = v.boolean()
+const text = v.pipe(v.string(), v.maxLength(textLengthMax))
+const session = v.pipe(v.string(), v.regex(/^0x[1-9a-f][\da-f]{0,15}$/))
+/** It must also match one of the patterns, which differ between ensembles. {@link argumentProblem} checks that. */
+const unit = v.pipe(
+  v.string(),
+  v.check((path) => {
+    const bytes = utf8Encode(path)
+    return isValidPath(bytes, 0, bytes.length)
+  }),
+)
+const servers = v.pipe(
+  v.array(count),
+  v.maxLength(listLengthMax),
+  v.check((ids) => new Set(ids).size === ids.length),
+)
+const someServers = v.pipe(servers, v.nonEmpty())
+/** Unlike `v.object`, this refuses an array. */
+const jsonObject = v.custom<Record<string, unknown>>(isJsonObject)
+const positionEntries = v.array(
+  v.tuple([v.pipe(v.string(), v.regex(/^(?:0|[1-9]\d{0,14})$/)), count]),
+)
+/** `v.record` would not check a key such as `constructor`, which would then reach the control table. */
+const positions = v.pipe(jsonObject, v.transform(Object.entries), positionEntries)
+const groupRecord = v.object({
   id: positive,
   founders: servers,
   hosts: someServers,
-  isRetiring: optional(flag),
-  change: optional(objectOf({ add: optional(count), remove: optional(count) })),
+  isRetiring: v.optional(flag),
+  change: v.optional(
+    v.pipe(jsonObject, v.object({ add: v.optional(count), remove: v.optional(count) })),
+  ),
 })
 const attempt = { unit, attempt: positive }
 
-const shapes: { readonly [Name in CommandName]: Record<keyof Commands[Name]['args'], Check> } = {
-  initialise: { patterns: listOf(text) },
+const shapes: {
+  readonly [Name in CommandName]: Record<keyof Commands[Name]['args'], v.GenericSchema>
+} = {
+  initialise: { patterns: v.pipe(v.array(text), v.maxLength(listLengthMax)) },
   addGroup: { id: positive, founders: someServers },
-  updateGroup: { record: groupRecord, previous: optional(groupRecord) },
+  updateGroup: { record: groupRecord, previous: v.optional(groupRecord) },
   markFounded: { id: positive },
   retireGroup: { id: positive },
   removeGroup: { id: positive },
   recordDecision: {
-    decision: objectOf({ atMs: durationMs, action: text, group: count, reason: text }),
+    decision: v.object({ atMs: durationMs, action: text, group: count, reason: text }),
   },
   checkpoint: {
     mapZxid: count,
     positions,
-    zxids: optional(positions),
-    removedGroupCount: optional(count),
+    zxids: v.optional(positions),
+    removedGroupCount: v.optional(count),
   },
   resumeSession: { session },
   recordAttachment: { session, generation: count, group: positive },
   beginClose: { session, generation: count },
   finishClose: { session },
-  beginMove: { unit, to: count, reason: text, restMs: durationMs, ifChangedAt: optional(count) },
+  beginMove: { unit, to: count, reason: text, restMs: durationMs, ifChangedAt: v.optional(count) },
   renewMove: attempt,
-  attachOwners: { ...attempt, sessions: listOf(session) },
+  attachOwners: { ...attempt, sessions: v.pipe(v.array(session), v.maxLength(listLengthMax)) },
   commitMove: attempt,
   abortMove: attempt,
   finishMove: attempt,
@@ -74,7 +84,7 @@ const shapes: { readonly [Name in CommandName]: Record<keyof Commands[Name]['arg
   cleanUp: { session, closingAt: positive },
   pauseWrites: {
     id: text,
-    durationMs: (value, patterns) => durationMs(value, patterns) && (value as number) <= pauseMsMax,
+    durationMs: v.pipe(durationMs, v.maxValue(pauseMsMax)),
   },
   resumeWrites: { id: text },
   stopWrites: { isStopped: flag },
@@ -85,7 +95,7 @@ const shapes: { readonly [Name in CommandName]: Record<keyof Commands[Name]['arg
   seal: { ...attempt, pageCount: count },
   unseal: { ...attempt, previous: positive },
   release: { ...attempt, to: count },
-  activate: { ...attempt, from: count, releasedAt: count, changedAt: optional(count) },
+  activate: { ...attempt, from: count, releasedAt: count, changedAt: v.optional(count) },
   purge: attempt,
 }
 
@@ -101,29 +111,14 @@ export function argumentProblem(
   patterns: UnitPatterns,
 ): string | undefined {
   if (!isJsonObject(args)) return `The arguments of ${name} are not an object.`
-  for (const [field, check] of Object.entries<Check>(shapes[name])) {
-    if (check(args[field], patterns)) continue
-    const value = JSON.stringify(args[field] ?? null).slice(0, 200)
-    return check === unit
+  for (const [field, schema] of Object.entries<v.GenericSchema>(shapes[name])) {
+    const argument = args[field]
+    const isValid = v.is(schema, argument)
+    if (isValid && (schema !== unit || patterns.unitOf(argument as string) === argument)) continue
+    const value = JSON.stringify(argument ?? null).slice(0, 200)
+    return schema === unit
       ? `${value} is not the top node of a unit. Give a path that matches one of ${JSON.stringify(patterns.texts)}.`
       : `The argument ${field} of ${name} is invalid: ${value}.`
   }
   return undefined
-}
-
-function optional(check: Check): Check {
-  return (value, patterns) => value === undefined || check(value, patterns)
-}
-
-function listOf(check: Check): Check {
-  return (value, patterns) =>
-    Array.isArray(value) &&
-    value.length <= listLengthMax &&
-    value.every((each) => check(each, patterns))
-}
-
-function objectOf(shape: Shape): Check {
-  return (value, patterns) =>
-    isJsonObject(value) &&
-    Object.entries(shape).every(([key, check]) => check(value[key], patterns))
 }
