@@ -38,5 +38,5 @@ export interface ScheduledBackups {
    * Has the active member read the backups of the current chain from its directory, oldest first. The caller must check the answer.
    * @throws Error whose message has the cause
    */
-  list?(): Promise<readonly ListedBackup[]>
+  list(): Promise<readonly ListedBackup[]>
 }

@@ -54,11 +54,9 @@ export interface AgentPorts {
   /** Hands the leadership to a voter. Without this port, a leader that leaves hands over by its demotion. */
   transferLeadership?(toId: number): void
   /** The servers that run a replica of a partition group. Autopilot does not remove them. */
-  groupHosts?(): readonly number[]
-  /** On the leader, the health of the root group and then of the data groups. Without this port, only the root group counts. */
-  health?(): readonly GroupHealth[] | undefined
-  /** Called once when the registry shows that this member's UUID was retired. The server should drain and stop. */
-  retired?(): void
+  groupHosts(): readonly number[]
+  /** On the leader, the health of the root group and then of the data groups. If it is undefined, only the root group counts. */
+  health(): readonly GroupHealth[] | undefined
   log(event: AgentEvent): void
 }
 

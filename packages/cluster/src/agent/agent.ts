@@ -12,7 +12,7 @@ import { failureTolerance } from '../autopilot/safety.ts'
 import type { LeavePlan } from '../autopilot/step.ts'
 import type { ClusterView } from '../autopilot/view.ts'
 import { ClusterError } from '../cluster-error.ts'
-import { isRetired, withIdentity } from '../registry/reconcile.ts'
+import { withIdentity } from '../registry/reconcile.ts'
 import { recordOf, type RegistryState } from '../registry/registry-state.ts'
 import { AgentLog } from './agent-log.ts'
 import type { AgentOptions, AgentPorts } from './agent-ports.ts'
@@ -37,7 +37,6 @@ export class Agent {
   #alarm: Alarm | undefined
   #isStopped = false
   #isEvaluating = false
-  #hasReportedRetirement = false
   #failures = 0
   #resumeAtMs = -Infinity
 
@@ -121,7 +120,7 @@ export class Agent {
   }
 
   #tolerance(view: ClusterView): number | undefined {
-    const groups = this.#ports.health?.()
+    const groups = this.#ports.health()
     if (groups !== undefined) return ensembleTolerance(groups)
     return view.isWeighted ? undefined : failureTolerance(view)
   }
@@ -192,10 +191,6 @@ export class Agent {
   async #keepOwnRecord(registry: RegistryState): Promise<void> {
     const { serverId: id, uuid, zone, isObserverOnly } = this.#options
     const identity = { id, uuid, zone, isObserverOnly }
-    if (isRetired(registry, identity) && !this.#hasReportedRetirement) {
-      this.#hasReportedRetirement = true
-      this.#ports.retired?.()
-    }
     if (withIdentity(registry, identity) === registry) return
     await this.withClient((_, stored) => stored.update((state) => withIdentity(state, identity)))
   }

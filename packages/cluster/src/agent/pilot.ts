@@ -54,7 +54,7 @@ export class Pilot {
     if (report?.epoch !== this.epoch || membership === undefined) return undefined
     const canTransfer = ports.transferLeadership !== undefined && transfers.count < transfersMax
     const nowMs = ports.clock.nowMs()
-    const partitions = { groupHosts: ports.groupHosts?.(), groups: ports.health?.() }
+    const partitions = { groupHosts: ports.groupHosts(), groups: ports.health() }
     return this.#health.observe({ membership, report, registry, canTransfer, nowMs, ...partitions })
   }
 

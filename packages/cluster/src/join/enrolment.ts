@@ -39,8 +39,8 @@ export interface IdentityStore {
   /** The committed configuration of a member. */
   readMembership(): Membership
   writeMembership(serverId: number, membership: Membership): void
-  /** Whether every snapshot and log is gone. Default: false. */
-  lacksData?(): boolean
+  /** Whether every snapshot and log is gone. */
+  lacksData(): boolean
   /** Moves the snapshots, logs and hard state out of the way. It need not be atomic, because it is repeated after a crash. */
   setDataAside(): void
 }
@@ -79,7 +79,7 @@ export interface EnrolmentPorts {
   /** The other members of the ensemble that this server belonged to before it lost its data directory. `path` is for messages. */
   readonly formerMembers?: { readonly path: string; read(): readonly HostPort[] } | undefined
   /** Durably stores whether the new member requires a proof on its peer ports. */
-  storePeerProof?(isRequired: boolean): void
+  storePeerProof(isRequired: boolean): void
   newUuid(): string
   /** Called at most once. From then on, the host must answer every request on its client port with `reply`. */
   startWaiting(reply: (request: ClusterRequest) => WaitingReply): Promise<void> | void
@@ -131,7 +131,7 @@ function hasLostData(
   { version, quorums }: Membership,
   store: IdentityStore,
 ): boolean {
-  return version > joinedVersion && quorums.isVoter(serverId) && store.lacksData?.() === true
+  return version > joinedVersion && quorums.isVoter(serverId) && store.lacksData()
 }
 
 /** @param old retired, or a member that has lost its data */
@@ -293,7 +293,7 @@ class Applicant {
     this.#ports.restoredData?.adopt()
     this.#ports.sessionKeys?.create()
     this.#ports.adminPassword?.create()
-    this.#ports.storePeerProof?.(true)
+    this.#ports.storePeerProof(true)
     const enrolled = this.#store(1, clusterId, membershipOf({ members: [founder], version: 0 }))
     const source = this.#ports.restoredData === undefined ? '' : ' from the restored data,'
     const message = `Created ensemble ${clusterId}${source} with this server as member 1.`
@@ -314,7 +314,7 @@ class Applicant {
     if (outcome.type === 'joined') {
       const { serverId, membership, adminPasswordHex } = outcome
       sessionKeys?.store(outcome.sessionSecret)
-      this.#ports.storePeerProof?.(outcome.isProofRequired === true)
+      this.#ports.storePeerProof(outcome.isProofRequired === true)
       if (adminPasswordHex !== undefined) adminPassword?.store(adminPasswordHex)
       const enrolled = this.#store(serverId, outcome.clusterId, membershipOfText(membership))
       const message = `Joined ensemble ${outcome.clusterId} as member ${serverId}.`

@@ -32,7 +32,7 @@ interface FounderPorts {
   agent(): Pick<Agent, 'registry' | 'status' | 'withClient'> | undefined
   membership(): Membership
   isServing(): boolean
-  storeFormerMembers?(addresses: readonly HostPort[]): Promise<void>
+  storeFormerMembers(addresses: readonly HostPort[]): Promise<void>
 }
 
 /** A server listens for this long before it creates an ensemble. That spans several notices, and one retransmission of a lost SYN. */
@@ -105,7 +105,7 @@ export class FounderWatch {
     if (line === undefined || this.#options.uuid === undefined) return
     const addresses = this.#addressesToStore()
     const text = addresses.map(formatHostPort).join()
-    if (text !== this.#storedAddresses) await this.#ports.storeFormerMembers?.(addresses)
+    if (text !== this.#storedAddresses) await this.#ports.storeFormerMembers(addresses)
     this.#storedAddresses = text
     const agent = this.#ports.agent()
     const registry = agent?.registry()

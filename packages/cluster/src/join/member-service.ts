@@ -60,10 +60,9 @@ export interface MemberServicePorts {
   /** See `Engine.offerMembership`. */
   offerMembership(membership: Membership): void
   isServing(): boolean
-  /** Default: false. */
-  enforcesGrants?(): boolean
+  enforcesGrants(): boolean
   /** Durably stores `EnrolmentPorts.formerMembers` outside the data directory. */
-  storeFormerMembers?(addresses: readonly HostPort[]): Promise<void>
+  storeFormerMembers(addresses: readonly HostPort[]): Promise<void>
   hasSessionsOf(serverId: number): boolean
   wallMs(): number
   /** Refuses new clients and moves the others away. Resolves when none is left. */

@@ -34,7 +34,7 @@ export interface ProofGatePorts {
   readonly timeoutMs: number
   /** Should be rate-limited, because anybody can cause its events. */
   readonly log: LogSink
-  readonly proofFailed?: (reason: keyof typeof reasons, address: string | undefined) => void
+  readonly proofFailed: (reason: keyof typeof reasons, address: string | undefined) => void
 }
 
 interface Target {
@@ -274,7 +274,7 @@ export class ProofGate {
   }
 
   #report(peer: string, port: string, reason: keyof typeof reasons, address?: string): void {
-    this.#ports.proofFailed?.(reason, address)
+    this.#ports.proofFailed(reason, address)
     this.#ports.log.write({
       level: 'warn',
       code: 'PEER_PROOF_FAILED',

@@ -108,8 +108,7 @@ export class ProofWatch {
 
   /** Whether all members have server lines, and grants do not keep Apache ZooKeeper out. */
   #admitsApache(ports: MemberServicePorts): boolean {
-    if (this.#policy.options.clusterId !== undefined || ports.enforcesGrants?.() === true)
-      return false
+    if (this.#policy.options.clusterId !== undefined || ports.enforcesGrants()) return false
     return (
       ports
         .agent()

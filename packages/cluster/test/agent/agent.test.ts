@@ -99,6 +99,8 @@ async function start(
         return client
       },
       log: (event) => events.push(event),
+      groupHosts: () => [],
+      health: () => undefined,
       ...extra,
     },
   )
@@ -244,25 +246,19 @@ test('a leader whose transfers fail hands over by its demotion', async (t) => {
   assert.deepEqual(ensemble.membership.quorums.voterIds, [2, 3, 4])
 })
 
-test('an abandoned reservation is retired, and a retired server is notified once', async (t) => {
-  const retired = t.mock.fn()
-  const { server, registry, agent } = await start(t, { uuid: 'u1' }, { retired })
+test('an abandoned reservation is retired', async (t) => {
+  const { server, registry, agent } = await start(t, { uuid: 'u1' })
   const use = { memberIds: [], hasSessionsOf: () => false }
   await registry.update((state) => reserveId(state, { uuid: 'u5' }, use).state)
   await server.advance(9_000)
   assert.deepEqual(agent.registry()?.retired, [])
   await server.advance(2_000)
   assert.deepEqual(agent.registry()?.retired, [{ id: 5, uuid: 'u5' }])
-  assert.equal(retired.mock.callCount(), 0)
-  await registry.update((state) => ({ ...state, retired: [{ id: 1, uuid: 'u1' }] }))
-  await server.advance(2_000)
-  assert.equal(retired.mock.callCount(), 1)
 })
 
-test('a registry from the backup of another cluster removes and stops nobody', async (t) => {
-  const retired = t.mock.fn()
+test('a registry from the backup of another cluster removes no member', async (t) => {
   const options = { uuid: 'u1', clusterId: 'cluster' }
-  const { server, registry, ensemble, agent } = await start(t, options, { retired })
+  const { server, registry, ensemble, agent } = await start(t, options)
   const members = [1, 2].map((id) => ({ id, uuid: `other${id}`, state: 'leaving' as const }))
   await registry.update((state) => ({ ...state, clusterId: 'other', members }))
   await server.advance(2_000)
@@ -271,7 +267,7 @@ test('a registry from the backup of another cluster removes and stops nobody', a
     agent.registry()?.members.map(({ uuid }) => uuid),
     ['u1', undefined, undefined, undefined],
   )
-  assert.deepEqual([ensemble.membership.version, retired.mock.callCount()], [1, 0])
+  assert.equal(ensemble.membership.version, 1)
 })
 
 test('an unreadable registry stops all changes and is not overwritten', async (t) => {

@@ -37,6 +37,10 @@ class MemoryStore implements IdentityStore {
     return this.identity
   }
 
+  lacksData(): boolean {
+    return false
+  }
+
   readMembership(): Membership {
     return this.membership!
   }
@@ -98,6 +102,7 @@ function start(
       formerMembers: { path: 'FILE', read: () => addressesOf(options.formerHosts ?? '') },
       newUuid: () => randomUUID(),
       startWaiting: (reply) => void network.answerByHost.set(host, reply),
+      storePeerProof: () => {},
       log: () => {},
     },
   )

@@ -71,7 +71,12 @@ function server(serverId: number, options: Partial<ProofPolicyOptions> = {}) {
     timers.add(run)
     return { cancel: () => void timers.delete(run) }
   }
-  const gate = new ProofGate(policy, { clock: { after }, timeoutMs: 1, log: { write() {} } })
+  const gate = new ProofGate(policy, {
+    clock: { after },
+    timeoutMs: 1,
+    proofFailed: () => {},
+    log: { write() {} },
+  })
   const failures: string[] = []
   const connects: ((end: End) => void)[] = []
   const accept = (port = 'quorum'): End => {

@@ -34,7 +34,7 @@ export interface AdminParts extends GroupAccess {
   /** The root group's tree and settings, for the ACLs above the units. */
   readonly tree: () => Tree
   readonly options: Pick<ReplicaOptions, 'skipAcl' | 'anySaslUserId' | 'allowsAnonymousHistory'>
-  readonly accessPolicy?: () => AccessPolicy
+  readonly accessPolicy: () => AccessPolicy
 }
 
 const unavailable = failure('PARTITION_UNAVAILABLE', 'The root group has no leader. Try again.')
@@ -80,7 +80,7 @@ class PartitionAdmin {
   /** If a pattern has several wildcards, the nodes above a unit differ from unit to unit. */
   #listable(identities: readonly Identity[]): (unit: string) => boolean {
     const verdictByParent = new Map<string, boolean>()
-    const policy = isSuper(identities) ? undefined : this.#parts.accessPolicy?.()
+    const policy = isSuper(identities) ? undefined : this.#parts.accessPolicy()
     const seesPast = mayReadHistory(this.#parts.options, identities)
     return (unit) => {
       // The record of a deleted unit stays for a while.

@@ -18,7 +18,7 @@ export interface ImageSource {
   readonly tree: Tree
   /** Calls `ready` at once unless another image is open. */
   openImage(ready: (image: SnapshotImage) => void): Appointment
-  deferSnapshots?(isDeferred: boolean): void
+  deferSnapshots(isDeferred: boolean): void
 }
 
 export const imageLeaseMs = 30_000
@@ -110,13 +110,13 @@ export class ImageQueries {
   #deferSnapshots(): void {
     this.#deferral?.cancel()
     this.#deferral = this.#clock.after(imageLeaseMs, () => this.#endDeferral())
-    this.#source.deferSnapshots?.(true)
+    this.#source.deferSnapshots(true)
   }
 
   #endDeferral(): void {
     this.#deferral?.cancel()
     this.#deferral = undefined
-    this.#source.deferSnapshots?.(false)
+    this.#source.deferSnapshots(false)
   }
 
   #closeImage(): void {

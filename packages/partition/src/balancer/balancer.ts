@@ -82,7 +82,7 @@ export class Balancer {
       ),
     ])
     if (root?.serverId !== environment.serverId) return false
-    const excluded = excludedServers?.() ?? []
+    const excluded = excludedServers()
     const view = this.#hosting.observe({ nowMs: environment.clock.nowMs, root, excluded, groups })
     const loadStep = isDue && settings.groups === 'auto' ? await this.#loadStep(groups) : undefined
     const spreadsLeaders = isDue && loadStep?.action !== 'move-units'

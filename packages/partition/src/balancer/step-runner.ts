@@ -15,13 +15,13 @@ const cooldownIntervals = 12
 export interface BalancerParts extends GroupAccess {
   readonly settings: Omit<PartitionSettings, 'patterns'>
   /** The members of the root group that must host no data group, because they are leaving or must never vote. */
-  readonly excludedServers?: (() => readonly number[]) | undefined
+  readonly excludedServers: () => readonly number[]
   /** A member that drains, or would yield to one of the group's `voters` in `quorate.leaderZone`, keeps its replicas, but gets no leadership. */
   readonly isDraining?:
     | ((serverId: number, voters?: readonly number[]) => Promise<boolean>)
     | undefined
-  /** Without it, all groups count as equally durable. */
-  readonly health?: (() => EnsembleHealth | undefined) | undefined
+  /** Undefined unless this server leads the root group. */
+  readonly health: () => EnsembleHealth | undefined
 }
 
 export class StepRunner {

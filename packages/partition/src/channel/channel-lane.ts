@@ -122,9 +122,9 @@ export class ChannelLane implements Lane {
 
   #passRun(run: Span): void {
     const listener = this.#listener
-    listener?.runBegan?.(run.bytes)
+    listener?.runBegan(run.bytes)
     const isWhole = this.#split(run)
-    listener?.runEnded?.()
+    listener?.runEnded()
     if (!isWhole) throw malformed('a reply is incomplete')
   }
 

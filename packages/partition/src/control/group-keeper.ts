@@ -54,7 +54,7 @@ export function openGroups(placement: Placement): GroupId[] {
 
 /** The voters that are not leaving, if there are any. */
 function candidates({ voters, excludedServers }: ControlParts): readonly number[] {
-  const excluded = excludedServers?.() ?? []
+  const excluded = excludedServers()
   const staying = voters().filter((id) => !excluded.includes(id))
   return staying.length > 0 ? staying : voters()
 }
@@ -63,7 +63,7 @@ function candidates({ voters, excludedServers }: ControlParts): readonly number[
 function isEmptyAndLost(parts: ControlParts, { id, hosts, isRetiring }: GroupRecord): boolean {
   const { probes, placement, health } = parts
   if (isRetiring === true || probes.isAvailable(id) || probes.isStarting(id)) return false
-  const members = health?.()?.members ?? hosts
+  const members = health()?.members ?? hosts
   return hosts.some((host) => !members.includes(host)) && !isInUse(placement, id)
 }
 

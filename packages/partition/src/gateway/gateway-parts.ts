@@ -6,6 +6,7 @@ import type { ForgottenList } from '@quorate/replica/access/forgotten-paths'
 import type { FrontOptions } from '@quorate/replica/front/front-end'
 import type { Counts } from '@quorate/replica/monitoring/metric-set'
 import type { Identity } from '@quorate/tree/acl/identity'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { StepObserver } from '../control/steps.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import type { GroupAccess } from '../ports/group-access.ts'
@@ -43,16 +44,16 @@ export type AdminHandler = (request: AdminRequest, done: (reply: string | number
 export interface GatewayParts extends GroupAccess {
   readonly patterns: UnitPatterns
   readonly options: GatewayOptions
-  /** The administrator's limits in this server's replica of the root group. Default: there are none. */
-  readonly storedLimits?: (() => Uint8Array | undefined) | undefined
-  /** The users and grants there. Default: there are none. */
-  readonly accessPolicy?: (() => AccessPolicy) | undefined
-  /** The forgotten paths there. Default: there are none. */
-  readonly forgotten?: (() => ForgottenList) | undefined
-  /** This server's replica of the root group, while it has a service. Default, as on a standalone server: sessions need no confirmation. */
-  readonly rootService?: (() => GroupService | undefined) | undefined
+  /** The administrator's limits in this server's replica of the root group. */
+  readonly storedLimits: () => Uint8Array | undefined
+  /** The users and grants there. */
+  readonly accessPolicy: () => AccessPolicy
+  /** The forgotten paths there. */
+  readonly forgotten: () => ForgottenList
+  /** This server's replica of the root group, while it has a service. Undefined on a standalone server, whose sessions need no confirmation. */
+  readonly rootService: (() => GroupService | undefined) | undefined
   /** Without `rootService`, such a session's output waits for a confirmation that never comes. */
-  readonly hasExpired?: GroupService['hasExpired']
+  readonly hasExpired: (id: SessionId) => boolean
   /** See `PartitionSettings`. Default: false. */
   readonly requiresAdministrator?: boolean | undefined
   /** Default: `OpCode.partitionAdmin` is an unknown operation. */

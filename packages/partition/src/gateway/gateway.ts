@@ -172,7 +172,7 @@ export class Gateway {
           return environment.wallMs()
         }
       })(),
-      storedLimits: () => storedLimits?.(),
+      storedLimits,
       accessPolicy: parts.accessPolicy,
       sendEvent: (connection, type, path) => connection.sendWithheldEvent(type, path),
       isFull: () => {
@@ -199,7 +199,7 @@ export class Gateway {
       drop: (connection, code, reason) => connection.drop(code, reason),
       touch({ sessionId }) {
         rootService?.()?.touch(sessionId)
-        return rootService !== undefined || parts.hasExpired?.(sessionId) === true
+        return rootService !== undefined || parts.hasExpired(sessionId)
       },
       isInTerm: ({ sessionId }) => rootService?.()?.serves(sessionId) === true,
       confirmTouches: (confirmed) =>

@@ -69,10 +69,9 @@ export function whyLessDurable(
 
 /** {@link whyLessDurable} for the tasks of the root group's leader. */
 export function moveObstacle(
-  parts: { readonly health?: (() => EnsembleHealth | undefined) | undefined },
+  parts: { readonly health: () => EnsembleHealth | undefined },
   move: { readonly from: GroupId; readonly to: GroupId },
 ): string | undefined {
-  if (parts.health === undefined) return undefined
   const health = parts.health()
   return health === undefined ? 'The root group has no leader.' : whyLessDurable(health, move)
 }

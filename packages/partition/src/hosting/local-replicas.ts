@@ -43,8 +43,8 @@ export interface LocalReplicas {
   /** The layout that a stored group belongs to. */
   layoutIdOf(group: GroupId): number
   start(start: ReplicaStart): LocalReplica
-  /** Whether a running replica stays out because its peers have another history. Default: false. */
-  isDiverged?(group: GroupId): boolean
+  /** Whether a running replica stays out because its peers have another history. */
+  isDiverged(group: GroupId): boolean
   /** Removes the storage of a stopped replica. After a crash, it is either complete or gone. */
   delete(group: GroupId, done: () => void): void
 }

@@ -119,7 +119,7 @@ export class ReplicaHost {
 
   #stopIfUnwanted(group: GroupId, replica: LocalReplica): void {
     const isUnwanted = this.#isUnwanted(group)
-    if (this.#parts.replicas.isDiverged?.(group) !== true) this.#divergedGroups.delete(group)
+    if (!this.#parts.replicas.isDiverged(group)) this.#divergedGroups.delete(group)
     else if (!isUnwanted) this.#divergedGroups.add(group)
     if (isUnwanted && !this.#divergedGroups.has(group)) this.#stop(group, replica)
   }

@@ -75,12 +75,12 @@ export interface Lane {
    * If the unit has already left again, the watches are handed over again through `released`. `done` is not called if the lane closes first.
    */
   adopt(handover: Handover, done: (outcome: 'adopted' | 'retry' | 'lost') => void): void
-  /** Whether the lane leads to another server, although a new lane would lead to this server's replica. Both then have the next two methods. */
-  readonly isDetour?: boolean
+  /** Whether the lane leads to another server, although a new lane would lead to this server's replica. */
+  readonly isDetour: boolean
   /** A barrier on the lane's own channel. The lane has then received exactly the events up to `position`, which is undefined on a failure. */
-  reach?(done: (position: StatZxid | undefined) => void): void
+  reach(done: (position: StatZxid | undefined) => void): void
   /** Changes the watches without sending any missed event. Only for a lane to this server. `done` is not called if it closes first. */
-  mirror?(change: WatchChange, done: () => void): void
+  mirror(change: WatchChange, done: () => void): void
   /** Stops the group from answering while the client is slow, within a few megabytes. Events still arrive. */
   pause(): void
   resume(): void
@@ -114,8 +114,8 @@ export interface LaneListener {
    * The frames until {@link runEnded} follow each other in `bytes`, each after its length, and stay valid until then. Nothing else
    * happens in between. `runEnded` is called even if the listener has closed the lane.
    */
-  runBegan?(bytes: Uint8Array): void
-  runEnded?(): void
+  runBegan(bytes: Uint8Array): void
+  runEnded(): void
   /** The root group only: the connection's identities, before the reply that changed them. */
   identified(identities: readonly Identity[]): void
   /** A unit in or above which the lane has watches has left. No further event of the unit follows. */

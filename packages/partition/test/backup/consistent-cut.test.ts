@@ -38,7 +38,7 @@ class Ensemble {
       ready(tree.openImage())
       return { cancel() {} }
     }
-    return new ImageQueries({ tree, openImage }, this.clock)
+    return new ImageQueries({ tree, openImage, deferSnapshots() {} }, this.clock)
   })
   readonly parts: BackupParts = {
     environment: { serverId: 1, clock: this.clock, random: () => 0.5 },

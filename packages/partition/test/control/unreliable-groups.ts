@@ -66,7 +66,27 @@ export class UnreliableGroups extends VirtualEnvironment {
   control(groupCount: number, observer?: StepObserver): Controller {
     const { environment, groups, placement } = this
     const settings = { ...partitionDefaults, patterns, groups: groupCount }
-    const parts = { environment, groups, placement, settings, voters: () => [1], observer }
+    // Every group has its only replica on server 1, so all of them are equally durable.
+    const health = () => ({
+      groups: [0, ...placement.groups.map(({ id }) => id)].map((id) => ({
+        id,
+        voters: [1],
+        inSync: [1],
+      })),
+      members: [1],
+      excluded: [],
+      replicas: 1,
+    })
+    const parts = {
+      environment,
+      groups,
+      placement,
+      settings,
+      voters: () => [1],
+      excludedServers: () => [],
+      health,
+      observer,
+    }
     const controller = new Controller(parts)
     controller.start()
     return controller

@@ -79,9 +79,9 @@ export class FakeLane implements Lane {
     const framed = frames.flatMap((frame) => [encode(int, frame.length), frame])
     const bytes = Buffer.from(concatBytes([new Uint8Array(3), ...framed]))
     let end = 3
-    this.listener.runBegan?.(bytes)
+    this.listener.runBegan(bytes)
     for (const { length } of frames) this.listener.frame(bytes, end + 4, (end += 4 + length))
-    this.listener.runEnded?.()
+    this.listener.runEnded()
     bytes.fill(0xee)
   }
 

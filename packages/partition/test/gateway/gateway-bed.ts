@@ -71,6 +71,8 @@ export class GatewayBed extends VirtualEnvironment {
       admin,
       storedLimits: () => this.storedLimits,
       accessPolicy: () => this.accessPolicy,
+      forgotten: () => [],
+      rootService: undefined,
       hasExpired: () => this.hasExpired,
       groups: this.groups,
       placement: this.placement,

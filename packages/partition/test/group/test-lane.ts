@@ -140,6 +140,10 @@ export class TestLane implements LaneListener {
     this.notices.push(`${eventNames.get(type)} ${path}`)
   }
 
+  runBegan(): void {}
+
+  runEnded(): void {}
+
   identified(identities: readonly Identity[]): void {
     this.identities = identities
   }

@@ -44,6 +44,8 @@ export function hostAgent(options: AgentOptions, parts: AgentParts): Agent {
         ? leaderReportOf(member.engineStatus(), memberships, clock.nowMs())
         : undefined,
     readLocal: (path) => (isInTerm() ? dataOf(member.tree, path) : undefined),
+    groupHosts: () => [],
+    health: () => undefined,
     connect: () => new ZooKeeper('in-process', { deadlineMs, onExpired: 'end' }, world),
     ...(parts.canTransfer && { transferLeadership: (id) => void member.transferLeadership(id) }),
   })

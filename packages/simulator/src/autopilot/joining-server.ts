@@ -160,6 +160,8 @@ export class JoiningServer extends EnsembleServer {
         const { uuid } = this.#identity!
         world.observe({ type: 'idGranted', server: host.name, uuid, serverId, text })
       },
+      // A simulated server loses its identity together with its data.
+      lacksData: () => false,
       setDataAside: () => this.emptyDisk(),
     }
   }
@@ -206,6 +208,8 @@ export class JoiningServer extends EnsembleServer {
         membership: () => driver.memberships.committed,
         offerMembership: (membership) => replicaOf(driver).offerMembership(membership),
         isServing: isInTerm,
+        enforcesGrants: () => false,
+        storeFormerMembers: () => Promise.resolve(),
         // IDs above the limit look occupied, so that the lower ones are reused within a run.
         hasSessionsOf: (id) =>
           id > this.#ensemble.idMax ||

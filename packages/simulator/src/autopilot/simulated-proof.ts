@@ -20,5 +20,5 @@ export function gatePortsOf(
     host.note('%: %', code, message)
     world.reported(code)
   }
-  return { clock, timeoutMs: 1_000, log: { write } }
+  return { clock, timeoutMs: 1_000, log: { write }, proofFailed: () => {} }
 }

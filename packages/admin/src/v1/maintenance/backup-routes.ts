@@ -42,7 +42,7 @@ export function registerBackups(app: AdminApp, context: AdminContext): void {
 async function readList(context: AdminContext): Promise<BackupList> {
   const backups = context.requireParts().views.backups.schedule
   try {
-    return backupListSchema.parse({ backups: (await backups?.list?.()) ?? [] })
+    return backupListSchema.parse({ backups: (await backups?.list()) ?? [] })
   } catch (error) {
     const reason = (error as Error).message.replace(/\.$/, '')
     const message = `Cannot list the backups. ${reason}. Use "quorate backup --list DIRECTORY".`

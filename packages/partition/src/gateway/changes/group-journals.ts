@@ -75,17 +75,17 @@ export class GroupJournals {
     const knownCount = (): number => Object.keys(acls).length + Object.keys(latestByPath).length
     const { from } = args as Partial<ChangeQueries['readChanges']['args']>
     const currentBounds = (): PastBounds => ({
-      ...pastBoundsOf(shared.accessPolicy?.(), identities, args.path, group),
-      forgotten: forgottenBoundsOf(shared.forgotten?.(), args.path, group, from?.zxid),
+      ...pastBoundsOf(shared.accessPolicy(), identities, args.path, group),
+      forgotten: forgottenBoundsOf(shared.forgotten(), args.path, group, from?.zxid),
     })
     for (;;) {
-      const policy = shared.accessPolicy?.()
+      const policy = shared.accessPolicy()
       const bounds = currentBounds()
       const all = { ...args, identities, acls, latestByPath, bounds } as ChangeQueries[Name]['args']
       const result = yield* this.ask(group, name, all)
       if (typeof result === 'number') return result
       // The page may have changes that were made after the reader lost its grant. Most edits of the rules concern other readers.
-      const isEdited = shared.accessPolicy?.() !== policy
+      const isEdited = shared.accessPolicy() !== policy
       if (isEdited && JSON.stringify(currentBounds()) !== JSON.stringify(bounds)) continue
       const countBefore = knownCount()
       const open = result.departed.filter(({ nodes }) =>

@@ -44,10 +44,10 @@ export function* answerSubtreeHistory(
   if (typeof result === 'number') return replyFrame(subtreePage, emptySubtreePage(result))
   const groups = [...result.groups, ...Array.from(owners, (id) => ({ id, leftAtMs: 0 }))]
   const page = decode(subtreePage, result.payload)
-  const policy = shared.accessPolicy?.()
+  const policy = shared.accessPolicy()
   const records = page.records.map((it) => ({
     ...it,
-    acl: policy?.shownAcl(it.acl, session.identities) ?? it.acl,
+    acl: policy.shownAcl(it.acl, session.identities),
   }))
   return replyFrame(subtreePage, { ...page, records, groups })
 }

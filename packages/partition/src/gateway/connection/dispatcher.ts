@@ -277,8 +277,8 @@ export class Dispatcher {
 
   /** A data group does not have the users, so it cannot hide the hash of a later password. */
   #replyWithAcl(request: Request, bytes: Uint8Array, start: number, end: number): void {
-    const policy = this.#session.shared.accessPolicy?.()
-    if (policy?.hasUsers !== true) return this.#reply(request, bytes, start, end)
+    const policy = this.#session.shared.accessPolicy()
+    if (!policy.hasUsers) return this.#reply(request, bytes, start, end)
     const body = replyBody(getAclResponse, bytes.subarray(start, end))
     const acl = body.acl && policy.shownAcl(body.acl, this.#session.identities)
     if (acl === body.acl) return this.#reply(request, bytes, start, end)

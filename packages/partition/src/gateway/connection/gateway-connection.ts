@@ -205,11 +205,6 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     this.#endEvent()
   }
 
-  /** @deprecated Use {@link drop}. */
-  dropSlowClient(limit: string): void {
-    this.drop('PEER_DOES_NOT_READ', `The client has not read its output; ${limit}`)
-  }
-
   drop(code: LogCode, reason: string): void {
     this.#session.drop(code, reason)
     // Access can be found to have returned in the middle of an event. That event or the next tick then ends the connection.

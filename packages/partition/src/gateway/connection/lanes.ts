@@ -212,7 +212,7 @@ export class GroupLane implements LaneListener {
 
   /** See `Lane.isDetour`. */
   get isDetour(): boolean {
-    return this.#isOpen && this.port.isDetour === true
+    return this.#isOpen && this.port.isDetour
   }
 
   get hasBarrier(): boolean {
@@ -257,11 +257,11 @@ export class GroupLane implements LaneListener {
 
   /** See `Lane.reach`. Undefined if the lane closes first. */
   reach(): Task<StatZxid | undefined> {
-    return this.#whileOpen<StatZxid | undefined>((done) => this.port.reach!(done))
+    return this.#whileOpen<StatZxid | undefined>((done) => this.port.reach(done))
   }
 
   mirror(change: WatchChange): Task {
-    return this.#whileOpen<void>((done) => this.port.mirror!(change, done))
+    return this.#whileOpen<void>((done) => this.port.mirror(change, done))
   }
 
   standBy(): void {

@@ -121,6 +121,7 @@ export class PartitionServer extends ReplicaServer {
         this.#places.set(start.group, placeIn(start.group))
         return placeIn(start.group).startReplica(start)
       },
+      isDiverged: () => false,
       delete: (group, done) => {
         const deleted = (): void => {
           placeIn(group).wipe()
