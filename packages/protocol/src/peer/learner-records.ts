@@ -28,7 +28,7 @@ import type { SessionId, Zxid } from '../txn/zxid.ts'
 /** The protocol version since ZooKeeper 3.4, in which learner and leader exchange epochs. */
 export const learnerProtocolVersion = 0x10000
 
-/** Capability bits that Quorate servers announce to each other. */
+/** Capability bits that Quorate servers announce to each other. The bit 1,048,576 is retired, and must not be used again. */
 export const PeerCapability = {
   /** A leader answers a SYNC only after a quorum has confirmed that it leads. */
   confirmedSync: 1,
@@ -74,8 +74,6 @@ export const PeerCapability = {
   grants: 262_144,
   /** Only in a notification: the sender enforces grants, and knows of a server that cannot. */
   needsGrants: 524_288,
-  /** Only 0.7.0 announces it. A 0.7.0 leader starts to end a session in slices only if all its learners do (ADR 70). */
-  slicedEnds: 1_048_576,
   /** The follower accepts COMMITOFFER, and passes transactions on to no other server. */
   earlyCommits: 2_097_152,
   /** The leader bounds the transaction of a multi that exceeds `jute.maxbuffer`. An observer master passes the bit on. */

@@ -26,7 +26,6 @@ import {
   readAuditedRequest,
   requestTextLengthMax,
 } from './audited-request.ts'
-import { isSlice } from '../sessions/ending-mark.ts'
 
 type Change = Omit<AuditEvent, 'session' | 'users' | 'ip'>
 
@@ -54,11 +53,10 @@ export class Auditor {
   /** Delivers the proposal, and reports the ephemeral nodes that it deleted by closing a session. */
   deliver(proposal: Proposal, host: { deliver(proposal: Proposal): void }): void {
     const { bytes } = proposal
-    const isClose = txnType(bytes) === OpCode.closeSession
-    if (!isClose && !isSlice(bytes)) return host.deliver(proposal)
+    if (txnType(bytes) !== OpCode.closeSession) return host.deliver(proposal)
     const id = txnSession(bytes)
     const { znodes } = this.#tree
-    const paths = isClose ? znodes.ephemeralPaths(id) : Tree.pathsOf(bytes, 0, bytes.length)
+    const paths = znodes.ephemeralPaths(id)
     host.deliver(proposal)
     const session = formatSessionId(id)
     const events = paths

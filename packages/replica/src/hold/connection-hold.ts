@@ -35,7 +35,6 @@ import type { Authority } from '../roles/authority.ts'
 import { isWrite } from '../front/operations.ts'
 import type { ReleaseReason } from './release-reason.ts'
 import type { UnansweredRequest } from './unanswered-requests.ts'
-import { isEndingMark } from '../sessions/ending-mark.ts'
 
 /** What the hold needs from its client service. */
 export interface HoldHost {
@@ -157,7 +156,7 @@ export class ConnectionHold {
       held.writes.shift()
       if (result.isMoved) this.release(connection, 'moved')
       else this.#answer(held, request, { zxid, bytes })
-    } else if (txnType(bytes) === OpCode.closeSession || isEndingMark(bytes)) {
+    } else if (txnType(bytes) === OpCode.closeSession) {
       if (!held.isClosing) this.release(connection, 'session')
     } else if (cxid === connection.takeoverCxid) {
       connection.takeoverCxid = undefined

@@ -8,7 +8,6 @@ import type { Identity } from '@quorate/tree/acl/identity'
 import type { TxnResult } from '@quorate/tree/apply/txn-result'
 import { isKeeperWrite } from '@quorate/tree/prepare/write-request'
 import type { ClientConnection } from '../connection/client-connection.ts'
-import { isSlice } from '../sessions/ending-mark.ts'
 import type { Session, SessionHalves } from '../sessions/session-tracker.ts'
 
 /**
@@ -93,7 +92,7 @@ export function isClientTxn(txn: Uint8Array, result: TxnResult): boolean {
   const cxid = readInt32(txn, 8)
   // An observer master replaces a fence or a write from a connection that the session has left with a request that fails in this way.
   if (result.err === (cxid < 0 ? ErrorCode.InvalidACL : ErrorCode.BadArguments)) return false
-  return !isOfSession(txnType(txn)) && !isSlice(txn) && cxid !== endedFenceCxid && !result.isMoved
+  return !isOfSession(txnType(txn)) && cxid !== endedFenceCxid && !result.isMoved
 }
 
 function isOfSession(type: number): boolean {

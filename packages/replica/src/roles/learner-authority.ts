@@ -310,7 +310,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
     const { bytes, zxid } = proposal
     const type = txnType(bytes)
     const head = this.#forwarded.first
-    const endsSession = this.#globals.endsSession(bytes, type)
+    const endsSession = type === OpCode.closeSession
     const isOwn = head !== undefined && isTxnOf(bytes, head.session, head.cxid, head.type)
     if (isOwn) {
       this.#forwarded.shift()

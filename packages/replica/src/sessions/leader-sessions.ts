@@ -26,7 +26,7 @@ import { type Session, SessionTracker } from './session-tracker.ts'
 import type { AuthorityHost, AuthorityParts } from '../roles/authority.ts'
 import { RevalidationAnswers } from './revalidation-answers.ts'
 import type { SessionHolder } from '../monitoring/service-observer.ts'
-import { closingTimeoutMs, isEnding, sliceCxid } from './ending-mark.ts'
+import { closingTimeoutMs, isEnding, finishedCloseCxid } from './ending-mark.ts'
 
 export interface LeaderSessionsParts extends AuthorityParts {
   readonly pipeline: WritePipeline
@@ -80,7 +80,9 @@ export class LeaderSessions implements SessionExpiryHost {
     for (const [id, mark] of tree.timeoutMsBySession) {
       if (!isEnding(tree, id) || !mayExpire(id)) continue
       const write = serverWrite(OpCode.closeSession, this.#sessions.get(id)!, this.#host.wallMs)
-      pipeline.closeSession(mark === closingTimeoutMs ? { ...write, xid: sliceCxid } : write)
+      pipeline.closeSession(
+        mark === closingTimeoutMs ? { ...write, xid: finishedCloseCxid } : write,
+      )
     }
   }
 

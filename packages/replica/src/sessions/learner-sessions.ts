@@ -8,7 +8,6 @@
  */
 import type { LearnerTerm } from '@quorate/consensus/engine/terms'
 import { receiptSession } from '@quorate/consensus/parts/liveness/touch-reports'
-import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { txnSession } from '@quorate/protocol/txn/txn-records'
@@ -18,7 +17,7 @@ import type { Tree } from '@quorate/tree/tree'
 import { Queue } from '../collections/queue.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { AuthorityHost, AuthorityParts } from '../roles/authority.ts'
-import { endingTimeoutMs, isEndingMark } from './ending-mark.ts'
+import { endingTimeoutMs } from './ending-mark.ts'
 import { Revalidations } from './revalidations.ts'
 import { expiryGraceMs } from './connection-leases.ts'
 import { Session } from './session-tracker.ts'
@@ -110,14 +109,6 @@ export class LearnerSessions {
     session.resetTracking()
     session.needsTakeoverFence = true
     this.touch(session)
-  }
-
-  /** Whether the transaction, which has not been applied yet, ends a session. @param type its OpCode */
-  endsSession(txn: Uint8Array, type: number): boolean {
-    return (
-      type === OpCode.closeSession ||
-      (isEndingMark(txn) && this.#tree.timeoutMsBySession.has(txnSession(txn)))
-    )
   }
 
   /**

@@ -6,15 +6,14 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { txn, type TxnBody } from '@quorate/protocol/txn/txn-records'
 import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
-import type { ReplicaOptions } from '../../src/replica-options.ts'
 import { closeSession, create, type TestClient, TestReplica } from '../replica-fixture.ts'
 import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
 
 /** A follower's session with three ephemerals, and the transactions with which a 0.7.0 leader begins to end it. */
-function slicedEnd(options: Partial<ReplicaOptions> = {}) {
-  const world = new EnginelessEnsemble(options)
+function slicedEnd() {
+  const world = new EnginelessEnsemble()
   const owner = world.servers[1].connectedClient()
   const id = owner.connection.sessionId
   for (const path of ['/a', '/b', '/c']) create(owner, path, ephemeral)
@@ -24,14 +23,12 @@ function slicedEnd(options: Partial<ReplicaOptions> = {}) {
     const header = { clientId: id, cxid, zxid, time: world.wallMs, type: body.type }
     const bytes = encode(txn, { header, body, digest: undefined })
     tree.apply(bytes, 0, bytes.length)
-    for (const follower of world.servers.slice(1))
-      if (follower.service.auditor === undefined) follower.deliver({ zxid, bytes })
-      else follower.service.auditor.deliver({ zxid, bytes }, follower)
+    for (const follower of world.servers.slice(1)) follower.deliver({ zxid, bytes })
   }
   const mark = (timeOut = 0): void => commit(0, { type: OpCode.createSession, timeOut })
   const slice = (): void =>
     commit(-599, { type: OpCode.multi, txns: [{ type: OpCode.delete, path: '/a' }] })
-  return { world, owner, id, mark, slice }
+  return { world, id, mark, slice }
 }
 
 function comeBack(server: TestServer, sessionId: SessionId): TestClient {
@@ -74,27 +71,6 @@ for (const [at, role] of ['leader', 'follower'].entries()) {
     })
 }
 
-test('a follower disconnects the owner at the mark, and reports no expiry while nodes remain', () => {
-  const { world, owner, id, mark } = slicedEnd()
-  mark()
-  assert.ok(owner.isClosed)
-  world.servers[1].isHeard = false
-  const returned = comeBack(world.servers[1], id)
-  world.servers[1].learner!.revalidated(id, false)
-  world.settle()
-  assert.deepEqual([returned.isClosed, returned.takeFrames()], [true, []])
-})
-
-test('each follower audits the deletes of a slice', () => {
-  const operations: string[] = []
-  const { mark, slice } = slicedEnd({
-    audit: (events) => void operations.push(...events.map(({ operation }) => operation)),
-  })
-  mark()
-  slice()
-  assert.equal(operations.filter((it) => it.startsWith('ephemeralZNodeDeletion')).length, 2)
-})
-
 test('a forwarded session with the timeout 0 is not logged as a mark', () => {
   const world = new EnginelessEnsemble()
   const session = 7n as SessionId
@@ -110,27 +86,4 @@ test('a server whose disk is full refuses a marked session', () => {
   const client = new TestReplica({}, world.leading.tree, { isDiskless: true }).client()
   assert.equal(client.connect({ sessionId: id, passwd: sessionPassword(id) }).timeOut, 0)
   assert.ok(client.isClosed)
-})
-
-test('the end of a marked session is reported at its mark, and not again', (t) => {
-  const sessionEnding = t.mock.fn()
-  const { world, mark } = slicedEnd({
-    observer: {
-      slowRequestMs: Infinity,
-      requestSlow() {},
-      sessionConnected() {},
-      sessionDisconnected() {},
-      sessionEnding,
-    },
-  })
-  mark()
-  world.elect(world.servers[2])
-  assert.equal(sessionEnding.mock.callCount(), 2)
-})
-
-test('a held connection is released at the mark', () => {
-  const { world, owner, mark } = slicedEnd()
-  world.suspend()
-  mark()
-  assert.ok(owner.isClosed)
 })
