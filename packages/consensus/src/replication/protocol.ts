@@ -38,8 +38,6 @@ export interface Activity {
   readonly hasQueuedEntries?: boolean
   start(): void
   turnEnded?(): void
-  /** See `PeerChannels.dropIfRefused`. */
-  dropRefusedPeers?(): void
   /** See `Engine.keepAlive`. */
   keepAlive?(): void
   learners?(): LearnerStatus[]

@@ -15,7 +15,6 @@ import type { HardState } from '../engine/hard-state.ts'
 import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
 import type { Membership } from '../quorum/membership.ts'
 import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
-import { GrantGate } from '../parts/peers/grant-gate.ts'
 import { NewerLeader } from '../parts/liveness/newer-leader.ts'
 import type { ReceivedPacket } from '../parts/peers/packet-channel.ts'
 import { refuseLink } from '../parts/peers/peer-limits.ts'
@@ -85,7 +84,7 @@ export class ReplicatedEngine implements Engine {
     const state = new DurableState(name, options, ports)
     const configurations = new Configurations(options, ports)
     const log = new ReplicatedLog(options, ports, configurations)
-    const channels = new PeerChannels(options, ports, state, new GrantGate(ports, log.window))
+    const channels = new PeerChannels(options, ports, state)
     const elections = new ElectionNetwork(options, ports, channels, {
       knownEpoch: () => (state.isBlank ? undefined : this.#eligibility.nextEpoch - 1),
       joined: (channel, packet) =>
@@ -144,7 +143,6 @@ export class ReplicatedEngine implements Engine {
 
   turnEnded(): void {
     const { channels, log } = this.#server
-    if (this.#isServing && channels.grants.isEnforced) this.#activity?.dropRefusedPeers?.()
     this.#activity?.turnEnded?.()
     channels.flush()
     log.window.turnEnded(this.#activity?.hasQueuedEntries === true)

@@ -110,10 +110,6 @@ class Scene {
       receiver.queuedBytes = Number(bytes)
       if (bytes === '0') receiver.onDrained?.()
     },
-    enforce: () => {
-      this.#server.enforcesGrants = () => true
-      this.#server.requestTurnEnd()
-    },
     offer: (words) =>
       this.#server.member!.offerMembership!(parseMembership(fieldsIn(words, 0).membership)),
     applyLog: () => this.#server.member!.applyLog!(),

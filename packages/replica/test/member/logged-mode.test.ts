@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusName, consensusNames } from '@quorate/consensus/engine/engine'
 import { setDataRequest } from '@quorate/protocol/client/client-records'
 import { digestId } from '@quorate/protocol/client/digest-auth'
 import { OpCode } from '@quorate/protocol/client/op-code'
@@ -14,10 +13,10 @@ import {
 import { authenticate, create } from '../replica-fixture.ts'
 import { MemberWorld } from './member-world.ts'
 
-/** Server 3 follows in the mode `report`, and cannot enforce grants. */
-function mixed(consensus: ConsensusName, storedIds: readonly number[] = []) {
+/** Server 3 follows in the mode `report`, and cannot enforce grants. Only Zab admits such a member. */
+function mixed(storedIds: readonly number[] = []) {
   const replica = { superDigest: digestId('super:secret') }
-  const world = new MemberWorld(3, { consensus, replica, storedIds })
+  const world = new MemberWorld(3, { consensus: 'zab', replica, storedIds })
   const able = world.machines.slice(0, 2)
   const old = world.machines[2]
   old.crash()
@@ -48,40 +47,38 @@ function mixed(consensus: ConsensusName, storedIds: readonly number[] = []) {
   return { world, able, old, leader, follower, superuser, setMode, assertExcluded }
 }
 
-for (const engine of consensusNames) {
-  test(`${engine}: restarted members know the mode before their first term`, () => {
-    const { world, able, setMode, assertExcluded } = mixed(engine, [1])
-    setMode('enforce')
-    for (const machine of able) machine.crash()
-    for (const machine of able) {
-      machine.start()
-      assertExcluded()
-    }
-    setMode('off')
-    world.establish()
-  })
+test('restarted members know the mode before their first term', () => {
+  const { world, able, setMode, assertExcluded } = mixed([1])
+  setMode('enforce')
+  for (const machine of able) machine.crash()
+  for (const machine of able) {
+    machine.start()
+    assertExcluded()
+  }
+  setMode('off')
+  world.establish()
+})
 
-  test(`${engine}: a change of the mode counts while it is in the unapplied tail`, () => {
-    const { world, old, leader, follower, superuser, setMode, assertExcluded } = mixed(engine)
-    const client = superuser()
-    for (const machine of [old, follower]) world.block(machine, leader)
-    setMode('enforce', client)
-    leader.crash()
-    world.runUntil(() => !old.member.isServing)
-    assertExcluded()
-    assert.equal(follower.member.inspection.access.policy.mode, 'report')
-  })
+test('a change of the mode counts while it is in the unapplied tail', () => {
+  const { world, old, leader, follower, superuser, setMode, assertExcluded } = mixed()
+  const client = superuser()
+  for (const machine of [old, follower]) world.block(machine, leader)
+  setMode('enforce', client)
+  leader.crash()
+  world.runUntil(() => !old.member.isServing)
+  assertExcluded()
+  assert.equal(follower.member.inspection.access.policy.mode, 'report')
+})
 
-  test(`${engine}: a wiped member gives no quorum to one that cannot enforce grants`, () => {
-    const { able, leader, follower, setMode, assertExcluded } = mixed(engine)
-    setMode('enforce')
-    for (const machine of able) machine.crash()
-    follower.replaceDisk()
-    follower.start()
-    assertExcluded()
-    leader.start()
-    assertExcluded()
-    // A wiped voter counts only beside a majority of the others, or with Zab beside all of them.
-    assert.ok(able.every(({ member }) => !member.isServing))
-  })
-}
+test('a wiped member gives no quorum to one that cannot enforce grants', () => {
+  const { able, leader, follower, setMode, assertExcluded } = mixed()
+  setMode('enforce')
+  for (const machine of able) machine.crash()
+  follower.replaceDisk()
+  follower.start()
+  assertExcluded()
+  leader.start()
+  assertExcluded()
+  // A wiped voter counts only beside a majority of the others, or with Zab beside all of them.
+  assert.ok(able.every(({ member }) => !member.isServing))
+})

@@ -10,5 +10,6 @@ export interface LeadingServer {
   readonly ports: Pick<EnginePorts, 'clock' | 'host' | 'memberships' | 'report'>
   readonly window: ProposalWindow
   readonly logSync: LogSync
-  readonly grants: GrantGate
+  /** Undefined for Raft and Paxos, which admit no peer that cannot enforce grants. */
+  readonly grants: GrantGate | undefined
 }

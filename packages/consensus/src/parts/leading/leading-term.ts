@@ -116,7 +116,7 @@ export class LeadingTerm implements LeaderTerm {
     const plan = planReconfiguration(ports.memberships.committed, request, options)
     if ('error' in plan) return plan.error
     const { membership } = plan
-    if (grants.refusesChange(membership)) return ErrorCode.NewConfigNoQuorum
+    if (grants?.refusesChange(membership) === true) return ErrorCode.NewConfigNoQuorum
     if (replicator.refusesChange(membership)) return ErrorCode.BadArguments
     // Without a quorum of the new configuration, neither this change nor any later write could be committed.
     const canVote = (id: number): boolean =>

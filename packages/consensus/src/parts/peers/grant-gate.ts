@@ -1,5 +1,5 @@
 /**
- * While grants are enforced, keeps out the peers that cannot enforce them (ADR 61).
+ * While grants are enforced, keeps out the Zab peers that cannot enforce them, such as Apache ZooKeeper (ADR 61).
  *
  * 1. A peer is admitted on what its own connection announces. What is remembered only withholds votes and refuses reconfigurations.
  * 2. A refusal looks like a lost connection, so the safety of an engine does not depend on it.
@@ -21,7 +21,7 @@ const presenceMs = 70_000
 /** At this limit, all servers are forgotten. */
 const serverCountMax = 1_024
 
-export function cannotEnforce(serverId: number, refused = 'server'): EngineReport {
+function cannotEnforce(serverId: number, refused = 'server'): EngineReport {
   return {
     level: 'warn',
     code: 'PEER_CANNOT_ENFORCE',

@@ -189,7 +189,6 @@ export class ElectionNetwork {
   /** Checks the consensus ID on every message, because either side may have learned its final one since the handshake. */
   #hear(channel: PeerChannel, sender: ServerState): boolean {
     const { peerId } = channel
-    if (this.#channels.dropIfRefused(channel)) return false
     if (this.#channels.isForeign(peerId, sender)) {
       channel.fail('it belongs to another ensemble')
       return false

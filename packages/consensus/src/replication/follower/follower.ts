@@ -112,10 +112,6 @@ export class Follower implements RoleActivity, ReceiverOwner {
       this.committed(window.head!.zxid)
   }
 
-  dropRefusedPeers(): void {
-    this.#receiver.dropIfRefused()
-  }
-
   keepAlive(): void {
     this.#receiver.keepAlive(this.hasHeartbeats)
   }

@@ -248,10 +248,6 @@ export class LogReceiver implements ChannelHandler {
     return at
   }
 
-  dropIfRefused(): void {
-    if (this.#channel !== undefined) this.#server.channels.dropIfRefused(this.#channel)
-  }
-
   channelClosed(reason: string): void {
     const { owner, source, join } = this.#parts
     if (join.isFetch && this.isPortBlocked) {

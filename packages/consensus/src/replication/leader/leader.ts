@@ -65,9 +65,9 @@ export class Leader implements RoleActivity, PeerOwner {
   constructor(server: Server, parts: LeaderParts) {
     this.#server = server
     this.#parts = parts
-    const { options, ports, log, channels } = server
+    const { options, ports, log } = server
     const { window, syncs: logSync } = log
-    this.#leading = { options, ports, window, logSync, grants: channels.grants }
+    this.#leading = { options, ports, window, logSync, grants: undefined }
     this.leader = { id: options.serverId, epoch: parts.epoch }
     this.#startedMs = ports.clock.nowMs
     this.#progressedMs = this.#startedMs
@@ -156,10 +156,6 @@ export class Leader implements RoleActivity, PeerOwner {
     const end = this.#handover.turnEnded()
     if (end !== undefined) return this.#handOver(end)
     this.#queueLimit.enforce(this.#peers.all, ports.host, log.window.lastDelivered)
-  }
-
-  dropRefusedPeers(): void {
-    for (const { channel } of this.#peers.all) this.#server.channels.dropIfRefused(channel)
   }
 
   keepAlive(): void {

@@ -85,7 +85,7 @@ export interface ClusterIdentity {
 
 export interface Hello extends ClusterIdentity {
   readonly serverId: number
-  /** Bits of `PeerCapability`. Earlier releases send none, and ignore them. */
+  /** Bits of `PeerCapability`. A peer that sends none is refused as too old. */
   readonly capabilities?: number
   readonly lineage?: Lineage | undefined
 }

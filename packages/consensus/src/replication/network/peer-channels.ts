@@ -10,7 +10,6 @@ import {
   greetingByEngine,
   refusingOtherEngines,
 } from '../../parts/peers/engine-greeting.ts'
-import { cannotEnforceReason, type GrantGate } from '../../parts/peers/grant-gate.ts'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import { RivalGate, rivalReason } from '../../parts/peers/rival-gate.ts'
 import { ReachLimit } from '../../parts/liveness/reach-watch.ts'
@@ -20,11 +19,11 @@ import type { DurableState } from '../durable-state.ts'
 import { type ClusterIdentity, dataOf, type Hello, helloCodec, wireVersion } from './messages.ts'
 import { type ChannelHandler, type ChannelManager, PeerChannel } from './peer-channel.ts'
 import { isMember, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
+import { peerTooOld } from '../../parts/peers/old-peer.ts'
 
 export class PeerChannels implements ChannelManager {
   readonly greeting: number
   readonly reports: ReportLimiter
-  readonly grants: GrantGate
   readonly rivals: RivalGate
   readonly reachLimit: ReachLimit
   readonly #options: EngineOptions
@@ -33,8 +32,7 @@ export class PeerChannels implements ChannelManager {
   readonly #handshakes = new Map<PeerChannel, Appointment>()
   readonly #unflushed = new Set<PeerChannel>()
 
-  constructor(options: EngineOptions, ports: EnginePorts, state: DurableState, grants: GrantGate) {
-    this.grants = grants
+  constructor(options: EngineOptions, ports: EnginePorts, state: DurableState) {
     this.rivals = new RivalGate(options, ports, ports.log)
     this.reachLimit = new ReachLimit(options)
     this.#options = options
@@ -102,13 +100,6 @@ export class PeerChannels implements ChannelManager {
     return true
   }
 
-  /** Fails a channel that was opened before grants were enforced, if its peer cannot enforce them. @returns whether it has done so */
-  dropIfRefused(channel: PeerChannel): boolean {
-    if (!this.grants.refuses(channel.peerId, channel)) return false
-    channel.fail(cannotEnforceReason)
-    return true
-  }
-
   reportClosed({ peerId }: PeerChannel, reason: string): void {
     const who = peerId === -1 ? 'an unknown peer' : `server ${peerId}`
     this.reports.report({
@@ -131,7 +122,7 @@ export class PeerChannels implements ChannelManager {
     return {
       serverId: this.#options.serverId,
       ...this.#state.identity,
-      capabilities: this.grants.capability | PeerCapability.earlyCommits,
+      capabilities: PeerCapability.grants | PeerCapability.earlyCommits,
       lineage: this.#ports.log.lineage,
     }
   }
@@ -160,7 +151,10 @@ export class PeerChannels implements ChannelManager {
       return this.#refuse(
         `server ${serverId} answered at the address of server ${dialledId}; check the server.N lines`,
       )
-    return this.grants.refuses(serverId, hello) ? cannotEnforceReason : hello
+    // A peer without this capability would serve every node to everyone, whatever the grants say.
+    if (((hello.capabilities ?? 0) & PeerCapability.grants) !== 0) return hello
+    this.reports.report(peerTooOld(serverId))
+    return 'its release of Quorate is too old'
   }
 
   outputAppeared(channel: PeerChannel): void {
