@@ -8,6 +8,7 @@ import { type Consensus, consensusEngines, parseConsensus } from '../../harness/
 import { quorateAt } from '../../harness/earlier-release.ts'
 import type { ServerKind } from '../../harness/server-process.ts'
 import { printCounts, wholeNumber } from '../long-run.ts'
+import { commitsByVersion, previousVersion } from '../releases/release-table.ts'
 import { runCutOff, shortestSessionMs } from './cut-off.ts'
 import { LeaderChanges, signals } from './leader-changes.ts'
 
@@ -34,8 +35,7 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '20' },
     'mixed-rounds': { type: 'string', default: '2' },
     'session-ms': { type: 'string', default: String(shortestSessionMs) },
-    // Release 0.3.0.
-    previous: { type: 'string', default: '6d8d4295' },
+    previous: { type: 'string', default: commitsByVersion[previousVersion] },
   },
 })
 const engines = values.consensus.split(',').map(parseConsensus)
