@@ -76,8 +76,7 @@ function descriptionOf(key: ConfigKey): string {
   const keys = withPeerTwin(key)
   const defaults = [...new Set(keys.map(defaultOf))].join('; for peers, ')
   const doc = keys.length === 1 ? key.doc : key.doc.replace('clients', 'clients or peers')
-  const notes =
-    keys.map(propertyNote).join('') + (key.isReloadable ? ' **Reloadable.**' : '')
+  const notes = keys.map(propertyNote).join('') + (key.isReloadable ? ' **Reloadable.**' : '')
   return `${defaults} | ${cell(allowedOf(key))} | ${cell(doc + notes)}`
 }
 

@@ -71,7 +71,7 @@ function replicasOf(config: ServerConfig, { clusterIdByGroup }: LossRequest): re
   return [0, ...groups.stored()].map((group) => {
     const replica = { ...placesOfGroup(config, group), group }
     if (ensemble === undefined) return { ...replica, member: undefined }
-    const { serverId, consensus: engine = 'zab', membershipFiles } = ensemble
+    const { serverId, consensus: engine, membershipFiles } = ensemble
     const { memberById } =
       group === 0 ? readMembership(membershipFiles).committed : groups.membershipOf(group)
     const clusterId = clusterIdByGroup.get(group) ?? (group === 0 ? ensemble.clusterId : undefined)

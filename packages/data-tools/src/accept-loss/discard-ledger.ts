@@ -35,7 +35,7 @@ export function discardLedger(
 function plan({ dataDir, dataLogDir, ensemble }: ServerConfig): LedgerDiscard {
   try {
     if (ensemble === undefined) throw noPeers('a standalone server')
-    const { serverId, consensus: engine = 'zab', membershipFiles } = ensemble
+    const { serverId, consensus: engine, membershipFiles } = ensemble
     const { voterIds } = readMembership(membershipFiles).committed.quorums
     if (voterIds.every((id) => id === serverId)) throw noPeers('the only voter of its ensemble')
     checkRecoveryFinished(toolDisk, dataDir)

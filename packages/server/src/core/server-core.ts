@@ -174,7 +174,7 @@ export class ServerCore {
   /** The parts that are not called here read the shared configuration whenever they need a value. */
   async reload(live: LiveConfig): Promise<void> {
     assignLive(this.config, live)
-    this.shedding.timeoutMs = live.drainTimeoutMs!
+    this.shedding.timeoutMs = live.drainTimeoutMs
     this.observers.slowRequestMs = slowRequestMsOf(this.config)
     this.clientPort.reloaded(clientPortOptionsOf(this.config))
     this.files.reloaded(this.config, this.driver.replica)
@@ -249,10 +249,9 @@ export class ServerCore {
       ...replicaOptionsOf(this.config, this.ensemble?.config),
       sasl: security.clientSasl,
       sessionPasswords: security.sessionKeys?.secret.passwords,
-      cursorSigner:
-        this.config.allowsAnonymousHistory === true
-          ? undefined
-          : security.sessionKeys!.secret.cursorSigner,
+      cursorSigner: this.config.allowsAnonymousHistory
+        ? undefined
+        : security.sessionKeys!.secret.cursorSigner,
       audit: security.audit?.record,
       observer: this.observers,
       forget: (client, path) => features.required('forget')(client, path),

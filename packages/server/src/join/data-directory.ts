@@ -57,10 +57,7 @@ export class JoinDirectory implements IdentityStore {
    * Undefined unless the server has yet to join, and `quorate restore` has filled its directories.
    * @throws ServerError RESTORE_UNFINISHED
    */
-  restoredData({
-    consensus: engine = 'zab',
-    clusterId,
-  }: EnsembleConfig): EnrolmentPorts['restoredData'] {
+  restoredData({ consensus: engine, clusterId }: EnsembleConfig): EnrolmentPorts['restoredData'] {
     if ((this.readIdentity()?.state ?? 'joining') !== 'joining') return undefined
     const { dataDir } = this.#places
     const files = blockingDisk()

@@ -30,7 +30,7 @@ export const adminMetrics: readonly Metric[] = [
     'quorate_build_info',
     'Always 1. The ID of a standalone server is 0.',
     ({ config: { ensemble } }) => {
-      const engine = ensemble === undefined ? 'standalone' : (ensemble.consensus ?? 'zab')
+      const engine = ensemble === undefined ? 'standalone' : ensemble.consensus
       const [version = '', commit = ''] = buildVersion.split('+')
       return [[{ version, commit, engine, server_id: ensemble?.serverId ?? 0 }, 1]]
     },
@@ -99,7 +99,7 @@ export const adminMetrics: readonly Metric[] = [
   gauge(
     'quorate_storage_info',
     'Always 1. The mode is the value of quorate.storage.',
-    ({ config }) => [[{ mode: config.storage?.mode ?? 'memory' }, 1]],
+    ({ config }) => [[{ mode: config.storage.mode }, 1]],
     { labels: ['mode'] },
   ),
   gauge('quorate_backup_interval_seconds', 'The value of quorate.backup.interval.', ({ config }) =>

@@ -114,7 +114,7 @@ export class SpaceManager {
       replica,
       tally,
       compressesSnapshots: compressesSnapshots(port.config),
-      historyAgeMsMax: () => port.config.history?.ageMsMax ?? Infinity,
+      historyAgeMsMax: () => port.config.history.ageMsMax,
       hasOpenFinding: () => this.hasOpenFinding,
       archivedZxid: () => (port.config.backup === undefined ? Infinity : this.archivedZxid),
       isDiskFull,
