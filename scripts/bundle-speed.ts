@@ -5,11 +5,13 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Metafile, Plugin } from 'esbuild'
-import { rootDirectory, workspaceFile } from './repository.ts'
+import { rootDirectory } from './repository.ts'
 
 /** This module imports, directly or not, the code that every request passes through. */
 const replica = join(rootDirectory, 'packages/replica/src/composition/server-replica.ts')
 const corePackages = 'protocol|tree|log|consensus|replica'
+const coreImport = new RegExp(`^import (?!type )[^']*'@quorate/(${corePackages})/`, 'm')
+const coreFile = new RegExp(`[\\\\/]packages[\\\\/](${corePackages})[\\\\/]src[\\\\/]`)
 
 /**
  * Keeps the request path in one chunk. esbuild groups files by the entry points that reach them, so code that imports a file of the
@@ -18,19 +20,11 @@ const corePackages = 'protocol|tree|log|consensus|replica'
 export const oneCoreChunk: Plugin = {
   name: 'one-core-chunk',
   setup(bundle) {
-    const isInCore = new RegExp(`[\\\\/]packages[\\\\/](${corePackages})[\\\\/]src[\\\\/]`)
-    bundle.onResolve({ filter: /./, namespace: 'core' }, ({ path }) => ({
-      path,
-      sideEffects: path === replica,
-    }))
-    bundle.onResolve({ filter: new RegExp(`^@quorate/(${corePackages})/`) }, (request) =>
-      isInCore.test(request.importer) ? undefined : { path: request.path, namespace: 'core' },
-    )
-    bundle.onLoad({ filter: /./, namespace: 'core' }, ({ path }) => {
-      const file = join(rootDirectory, workspaceFile(path, 'source')!)
-      return {
-        contents: `import ${JSON.stringify(replica)}\nexport * from ${JSON.stringify(file)}\n`,
-      }
+    bundle.onResolve({ filter: /^quorate:replica$/ }, () => ({ path: replica, sideEffects: true }))
+    bundle.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const text = readFileSync(path, 'utf8')
+      if (coreFile.test(path) || !coreImport.test(text)) return undefined
+      return { contents: `${text}import 'quorate:replica'\n`, loader: 'ts' }
     })
   },
 }
