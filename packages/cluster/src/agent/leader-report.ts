@@ -23,7 +23,7 @@ export function leaderReportOf(
       const id = serverOfLearner(learner.serverId)
       return {
         id,
-        isCaughtUp: learner.isCaughtUp === true && id === learner.serverId,
+        isCaughtUp: learner.isCaughtUp && id === learner.serverId,
         silentMs: Math.max(0, nowMs - learner.lastContactMs),
         connectedAtMs: learner.connectedAtMs,
         isApache: learner.isReconfigurable === false,

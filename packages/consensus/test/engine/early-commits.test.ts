@@ -53,7 +53,7 @@ function start(consensus: ConsensusName, { roundTripMs = 100, voters = [1, 2, 3]
 /** The result receives the number of the leader's deliveries at the moment when it has caught up. */
 function catchUp(leader: MemoryServer, learnerBits?: number) {
   const counts: number[] = []
-  ;(leader.term as LeaderTerm).catchUp!(() => counts.push(leader.delivered.length), learnerBits)
+  ;(leader.term as LeaderTerm).catchUp(() => counts.push(leader.delivered.length), learnerBits)
   return counts
 }
 

@@ -86,7 +86,7 @@ for (const engine of consensusNames) {
     observer.isDiskHeld = true
     ensemble.write([leader])
     assert.equal(isCaughtUp(), true, 'a short delay does not count')
-    world.runUntil(() => isCaughtUp() === false, 5_000)
+    world.runUntil(() => !isCaughtUp(), 5_000)
     observer.releaseDisk()
     world.run(100)
     assert.equal(isCaughtUp(), true)

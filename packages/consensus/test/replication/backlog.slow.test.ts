@@ -31,7 +31,7 @@ for (const engine of ['zab', ...engines] as const) {
     const delays = () =>
       [leader, current].map(({ term }) => {
         ensemble.world.run(20)
-        return term!.shareBacklog!(false)
+        return term!.shareBacklog(false)
       })
     assert.deepEqual(delays(), [false, false])
     write(1)

@@ -43,7 +43,7 @@ for (const engine of engines) {
     world.runUntil(() => findCandidate() !== undefined)
     const { member, ledger } = findCandidate()!
     assert.notEqual(ledger.applied.at(-1)?.zxid, zxid)
-    member!.applyLog!()
+    member!.applyLog()
     assert.equal(ledger.applied.at(-1)?.zxid, zxid)
     ensemble.serve(followers).write(followers)
   })

@@ -111,9 +111,9 @@ class Scene {
       if (bytes === '0') receiver.onDrained?.()
     },
     offer: (words) =>
-      this.#server.member!.offerMembership!(parseMembership(fieldsIn(words, 0).membership)),
-    applyLog: () => this.#server.member!.applyLog!(),
-    keepAlive: () => this.#server.member!.keepAlive!(),
+      this.#server.member!.offerMembership(parseMembership(fieldsIn(words, 0).membership)),
+    applyLog: () => this.#server.member!.applyLog(),
+    keepAlive: () => this.#server.member!.keepAlive(),
     transfer: ([id]) =>
       this.#print(`${this.#server.member!.transferLeadership(id ? Number(id) : undefined)}`),
     submit: ([bytes = '1']) => {
@@ -128,13 +128,13 @@ class Scene {
       }),
     read: () => this.#leading.confirmLeadership(() => this.#print('confirmed')),
     confirmQuorum: () => this.#leading.confirmQuorum!(() => this.#print('quorum confirmed')),
-    catchUp: () => this.#leading.catchUp!(() => this.#print('caught up')),
-    backlog: ([state]) => this.#print(`${this.#term!.shareBacklog!(state === '1')}`),
+    catchUp: () => this.#leading.catchUp(() => this.#print('caught up')),
+    backlog: ([state]) => this.#print(`${this.#term!.shareBacklog(state === '1')}`),
     turnEnded: () => this.#term!.turnEnded(),
     forward: () => this.#learning.forward(request),
     touch: () => {
       this.#server.touch(7n, 9)
-      this.#learning.reportTouches!()
+      this.#learning.reportTouches()
     },
     sync: () => this.#learning.sync(request),
     // The step runs inside the next delivery, which is printed when it returns.

@@ -455,7 +455,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   }
 
   get #canHold(): boolean {
-    const { holdsConnections, group } = this.options
+    const { holdsConnections } = this.options
     return holdsConnections !== false && !this.deployment.isStandalone
   }
 

@@ -108,7 +108,7 @@ export class OutcomeHandler {
       if (outcome.type !== 'applied') return answerOf(xid, outcome)
       lengthBytes += outcome.body.length
       const isHidden =
-        gate?.maySeeOutcome(admitted, outcome.body) === false ||
+        !gate.maySeeOutcome(admitted, outcome.body) ||
         access?.maySee(outcome.zxid, outcome.body, proofs?.[index] ?? undefined) === false
       return answerOf(xid, isHidden ? { type: 'unknown' } : outcome)
     })

@@ -332,7 +332,7 @@ function frameOf(client: TestClient, type: number, path: string) {
 function verdictOf(client: TestClient, type: number, path: string, missingBytes = 0): number {
   const { gate, admitted } = client.connection
   const { bytes, start, end } = frameOf(client, type, path)
-  return gate!.judge(admitted, operationOf(type), bytes, start, end - missingBytes)
+  return gate.judge(admitted, operationOf(type), bytes, start, end - missingBytes)
 }
 
 test('a request is judged by its own bytes, and by the layout of its type', () => {
@@ -347,7 +347,7 @@ test('a request is judged by its own bytes, and by the layout of its type', () =
     [OpCode.ping, '/x'],
   ] as const
   assert.deepEqual(
-    asked.map(([type, path]) => gate!.isForeign(admitted, frameOf(client, type, path))),
+    asked.map(([type, path]) => gate.isForeign(admitted, frameOf(client, type, path))),
     [true, false, false, false],
   )
 })
@@ -410,7 +410,7 @@ for (const mode of ['off', 'report', 'enforce'] as const)
       [1, Number(mode !== 'enforce')],
     )
     assert.equal(admission.refusals().refusals.length, mode === 'off' ? 0 : 2)
-    assert.equal(gate!.maySeeOutcome(admitted, body), mode !== 'enforce')
+    assert.equal(gate.maySeeOutcome(admitted, body), mode !== 'enforce')
     assert.equal(access.recordingSinceMs, mode === 'off' ? undefined : world.wallMs)
   })
 

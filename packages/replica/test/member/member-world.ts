@@ -190,6 +190,7 @@ export class MemberMachine implements ClientWorld {
         reported: ignore,
         failed: rethrow,
         synced: ignore,
+        tailTruncated: ignore,
         loaded: ignore,
         termStarted: ignore,
         termEnded: ignore,

@@ -103,7 +103,7 @@ export class StoredMachine {
 
   #trackStore(store: KeyValueStore | undefined): KeyValueStore | undefined {
     if (store === undefined) return undefined
-    const exportFiles = store.exportFiles!.bind(store)
+    const exportFiles = store.exportFiles.bind(store)
     store.exportFiles = (done) =>
       exportFiles((error, files) => done(error, files && this.#track(files)))
     return this.#track(store)

@@ -53,7 +53,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
         const { world, endings } = observed(isLocal)
         const client = world.servers[at].connectedClient()
         const { service, stats } = world.servers[isLocal ? at : 0]
-        const endSession = () => service.authority.endSession!(client.connection.sessionId)
+        const endSession = () => service.authority.endSession(client.connection.sessionId)
         world.isCommitting = false
         sendCreate(client, '/a')
         if (end === 'closes') for (const _ of [1, 2]) sendClose(client)
@@ -79,7 +79,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
     const server = world.servers[at]
     const short = server.connectedClient()
     const ended = server.connectedClient()
-    server.service.authority.endSession!(ended.connection.sessionId)
+    server.service.authority.endSession(ended.connection.sessionId)
     const clients = [short, ended].map((it) => server.reconnect(it, { timeOut: 4_000 }))
     world.advance(1_000, 5)
     assert.deepEqual(
@@ -214,7 +214,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
       world.servers[at].client()
       for (const it of [client, ended]) it.connection.flow.throttle()
       for (const { service } of world.servers)
-        service.authority.endSession!(ended.connection.sessionId)
+        service.authority.endSession(ended.connection.sessionId)
       for (let count = 0; count < 30; count++) {
         world.advance(500)
         assert.ok(world.ping().size === 0 || !localSessionsEnabled)

@@ -16,7 +16,7 @@ import {
 export interface MemberListener extends ProcessListener {
   /** The log is durable up to here. */
   synced(zxid: Zxid): void
-  tailTruncated?(zxid: Zxid): void
+  tailTruncated(zxid: Zxid): void
   loaded(tree: Tree, cause: LoadCause): void
   termStarted(role: Role, epoch: number): void
   termEnded(): void
@@ -90,7 +90,7 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
     host.note('truncated its log at % and kept its tree', zxid)
     world.reported('HOLD tails truncated')
     world.observe({ type: 'ledgerTruncated', server: host.name, zxid })
-    listener.tailTruncated?.(zxid)
+    listener.tailTruncated(zxid)
   }
 
   override loaded(tree: Tree, cause: LoadCause): void {

@@ -311,7 +311,7 @@ test('a learner that cannot enforce grants is not admitted while they are enforc
 test('writes slow down while a follower that the quorum needs reports a backlog', () => {
   const { peer, term } = leading({}, PeerCapability.backlogs)
   peer.send(PacketType.backlog, 1)
-  assert.equal(term.shareBacklog!(false), true)
+  assert.equal(term.shareBacklog(false), true)
 })
 
 test('a leader gives up a handover after a tick, and a lost quorum after 100 ms', () => {

@@ -136,7 +136,7 @@ test('a learner sends heartbeats only if both sides offer them, and unrequested 
 test('a learner and its leader exchange their backlogs', () => {
   const { fixture, leader } = servingLearner(PeerCapability.backlogs)
   leader.send(PacketType.backlog, 1)
-  assert.equal(fixture.learnerTerm!.shareBacklog!(true), true)
+  assert.equal(fixture.learnerTerm!.shareBacklog(true), true)
   fixture.learnerTerm!.turnEnded()
   assert.deepEqual(leader.packets, ['BACKLOG 0:1'])
 })
@@ -261,7 +261,7 @@ test('only a follower with an observer master port serves observers', () => {
 
 test('a report of session activity is followed by the request for its receipt', () => {
   const { fixture, leader } = servingLearner(undefined)
-  fixture.learnerTerm!.reportTouches!()
+  fixture.learnerTerm!.reportTouches()
   fixture.endTurn()
   assert.match(leader.packets.join(), /^PING.*,REVALIDATE/)
 })

@@ -82,7 +82,7 @@ function statusOf(parts: MemberQueryParts): GroupStatus {
   const members = [...(membership?.memberById.values() ?? [{ id: serverId, isVoter: true }])]
   const isServing = parts.service() !== undefined
   const isLeading = isServing && replica.state === 'leading'
-  const caughtUp = (engine?.learners ?? []).filter(({ isCaughtUp }) => isCaughtUp === true)
+  const caughtUp = (engine?.learners ?? []).filter(({ isCaughtUp }) => isCaughtUp)
   const own = engine?.isLogStalled === true ? [] : [serverId]
   return {
     serverId,

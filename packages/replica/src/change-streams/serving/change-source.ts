@@ -68,9 +68,9 @@ export interface GroupView {
   /** The page lists only this subtree of the stream's nodes. The listing has not passed its end. */
   readonly listedTop?: Uint8Array | undefined
   /** `skip` leaves out the node and its descendants. `stop` ends the page before the node. */
-  lists?(path: Uint8Array): 'node' | 'skip' | 'stop'
+  lists(path: Uint8Array): 'node' | 'skip' | 'stop'
   /** What other groups know of a node that has left this one since `zxid`. Undefined if it has not left. `path` is a view. */
-  departedNode?(path: Uint8Array, czxid: Zxid, zxid: Zxid): DepartedNode | undefined
+  departedNode(path: Uint8Array, czxid: Zxid, zxid: Zxid): DepartedNode | undefined
 }
 
 export interface DepartedNode {

@@ -194,7 +194,7 @@ export class HistoryBuilder {
 
   #readableNode(): number {
     const { path, view } = this.#query
-    if ((view?.lists?.(path) ?? 'node') !== 'node') return absent
+    if ((view?.lists(path) ?? 'node') !== 'node') return absent
     const node = this.#source.tree.znodes.find(path, 0, path.length)
     return node !== absent && this.#access.mayRead(node) ? node : absent
   }

@@ -181,7 +181,7 @@ export class PageBuilder implements JournalPosition {
       const isUnlisted = mayBeUnlisted(path, 0, path.length) && !this.#access.mayRead(node)
       // The cursor cannot name such a node, so a page that had only these would be repeated for ever.
       if (!isUnlisted) count++
-      const place = isUnlisted ? 'skip' : (view?.lists?.(path) ?? 'node')
+      const place = isUnlisted ? 'skip' : (view?.lists(path) ?? 'node')
       if (place === 'stop') return false
       this.hiddenUntil = place === 'skip' ? path : undefined
       if (place === 'skip') continue
@@ -196,7 +196,7 @@ export class PageBuilder implements JournalPosition {
     const { path: top, scope, view } = this.#query
     if (scope === ChangeScope.node) return false
     if (scope === ChangeScope.children && path.length > top.length) return false
-    if (view?.lists?.(path) === 'skip') return false
+    if (view?.lists(path) === 'skip') return false
     const { znodes } = this.#source.tree
     const node = znodes.find(path, 0, path.length)
     if (node === absent || !this.#access.mayRead(node)) return false

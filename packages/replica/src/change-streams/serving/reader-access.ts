@@ -179,7 +179,7 @@ export class ReaderAccess {
     if (this.#isUnrestricted) return true
     if (!this.allows(acl, perms)) return false
     const { czxid } = change
-    const departed = this.#view?.departedNode?.(
+    const departed = this.#view?.departedNode(
       bytes.subarray(pathStart, pathEnd),
       czxid,
       change.zxid,
@@ -215,7 +215,7 @@ export class ReaderAccess {
 
   /** The latest node at the change's path up to `end`. */
   #latestAt({ bytes, pathStart, zxid }: JournalReader, end: number): LatestNode | undefined {
-    const departed = this.#view?.departedNode?.(bytes.subarray(pathStart, end), 0, zxid)
+    const departed = this.#view?.departedNode(bytes.subarray(pathStart, end), 0, zxid)
     return departed ? departed.latest : latestNode(this.#source, bytes, pathStart, end)
   }
 
