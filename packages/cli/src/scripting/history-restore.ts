@@ -4,10 +4,10 @@ import { hex, statFields } from '@quorate/client/node/json-fields'
 import { higherOf, isAbove, versionAfter } from '@quorate/data-tools/undo/node-states'
 import {
   createAtVersion,
-  olderLeader,
+  apacheLeader,
   setAtVersion,
   versionRisk,
-  withOlderLeader,
+  withApacheLeader,
 } from '@quorate/data-tools/undo/node-versions'
 import { printableJson } from '@quorate/log/tools/printable-text'
 import { juteMaxBufferDefault } from '@quorate/protocol/jute/jute-reader'
@@ -95,8 +95,8 @@ async function recreate(
   const isLonger = (value?.length ?? 0) > juteMaxBufferDefault
   const limits = { chroot, requestBytesMax: isLonger ? 2 * value.length : juteMaxBufferDefault }
   let version = versionAfter(entry.stat!, stats.reduce(higherOf))
-  if (version !== 0 && (await withOlderLeader(zk, [path], limits)).length > 0) {
-    warn(`${path} cannot get version ${version}, because ${olderLeader}. ${versionRisk}`)
+  if (version !== 0 && (await withApacheLeader(zk, [path], limits)).length > 0) {
+    warn(`${path} cannot get version ${version}, because ${apacheLeader}. ${versionRisk}`)
     version = 0
   }
   try {

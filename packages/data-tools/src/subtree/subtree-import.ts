@@ -5,7 +5,7 @@ import { hasCode } from '@quorate/client/zookeeper-error'
 import { parentOf } from '@quorate/protocol/client/path-relations'
 import { counted, type Messages, reasonOf, type Reporter } from '../reporting.ts'
 import { nodeExists } from '../undo/node-states.ts'
-import { olderLeader, versionRisk, withOlderLeader } from '../undo/node-versions.ts'
+import { apacheLeader, versionRisk, withApacheLeader } from '../undo/node-versions.ts'
 import type { CounterLimits } from '../undo/sequence-counters.ts'
 import type { ExportContent, Outline } from './export-content.ts'
 import { type Client, type ExportedNode, isSystemPath } from './export-format.ts'
@@ -69,7 +69,7 @@ export class SubtreeImport {
     const progress = reporter.startProgress('Importing')
     try {
       if (options.existing === 'fail') await checkAbsent(zk, outline, options)
-      const older = await this.#pathsWithoutVersion(zk)
+      const unversioned = await this.#pathsWithoutVersion(zk)
       if (options.isDryRun)
         return reporter.say(
           `Dry run: the file is valid, and has ${counted(total, 'node')} for ${root}.`,
@@ -79,7 +79,7 @@ export class SubtreeImport {
         if (writer.failure !== undefined) break
         const moved = { ...placed(node, outline.root, options), sequence: sequences.of(node) }
         await writer.write(
-          older.has(moved.path) ? { ...moved, version: 0 } : moved,
+          unversioned.has(moved.path) ? { ...moved, version: 0 } : moved,
           outline.childCountByPath.get(node.path) !== 0,
         )
         progress.update({
@@ -113,13 +113,13 @@ export class SubtreeImport {
     // A new subtree begins in one group, so one probe covers all of its units.
     const isNew = this.#options.existing === 'fail'
     const probed = isNew ? versioned.slice(0, 1) : versioned
-    const found = await withOlderLeader(zk, probed, this.#options)
-    const older = new Set(isNew && found.length > 0 ? versioned : found)
-    if (older.size > 0)
+    const found = await withApacheLeader(zk, probed, this.#options)
+    const unversioned = new Set(isNew && found.length > 0 ? versioned : found)
+    if (unversioned.size > 0)
       this.#reporter.warn(
-        `The version of ${counted(older.size, 'node')} cannot be imported, because ${olderLeader}. ${versionRisk}`,
+        `The version of ${counted(unversioned.size, 'node')} cannot be imported, because ${apacheLeader}. ${versionRisk}`,
       )
-    return older
+    return unversioned
   }
 }
 
@@ -221,7 +221,7 @@ function incomplete(
   const parts = [
     `The import failed${path}, after creating ${counted(createdCount, 'node')}: ${reasonOf(failure)}.`,
     hasCode(failure, 'Unimplemented') && 'TTL nodes need extendedTypesEnabled=true on the server.',
-    hasCode(failure, 'BadVersion') && `Versions cannot be imported while ${olderLeader}.`,
+    hasCode(failure, 'BadVersion') && `Versions cannot be imported while ${apacheLeader}.`,
     unsecuredPaths.length > 0 &&
       `The final ACL is missing on ${counted(unsecuredPaths.length, 'node')}, such as ${unsecuredPaths[0]}.`,
     remedy,

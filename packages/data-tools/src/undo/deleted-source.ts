@@ -215,7 +215,7 @@ async function readLaterChanges(
     if (stat.ephemeralOwner !== 0n || !(paths.has(path) || ancestors.has(path))) return
     const next = overwriteByPath.get(path)
     if (type === ChangeType.changed && next?.zxid === change.zxid) laterWrites.add(next)
-    // An undo writes a value with one of `restoredVersions`. Under an older leader, it is version 0, or version 1 of an unwritten parent.
+    // An undo writes a value with one of `restoredVersions`. Under an Apache ZooKeeper leader, it is version 0, or version 1 of an unwritten parent.
     const before = versionBefore(change)
     const mayEndReturn =
       type === ChangeType.changed &&

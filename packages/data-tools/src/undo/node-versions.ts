@@ -9,7 +9,7 @@ import { UserRights } from './interim-acl.ts'
 import type { Client, NodeState } from './node-states.ts'
 import { bytesOf, createOf, raising, type RequestLimits } from './undo-batches.ts'
 
-export const olderLeader = 'the leader is Apache ZooKeeper'
+export const apacheLeader = 'the leader is Apache ZooKeeper'
 export const versionRisk = 'Restart the applications that remember versions, such as Kafka.'
 
 const probedCountMax = 500
@@ -17,7 +17,7 @@ const probedCountMax = 500
 const multiBytes = 18
 
 /** The paths whose leader cannot raise a version. No node changes. Any other refusal is left for the writes to report. */
-export async function withOlderLeader(
+export async function withApacheLeader(
   zk: Client,
   paths: readonly string[],
   limits: RequestLimits,
@@ -40,10 +40,10 @@ export async function withOlderLeader(
     // BadArguments means that the paths span partition units.
     if ((code !== 'BadArguments' && code !== 'NoAuth') || paths.length === 1) return []
   }
-  const first = withOlderLeader(zk, paths.slice(0, paths.length >> 1), limits)
+  const first = withApacheLeader(zk, paths.slice(0, paths.length >> 1), limits)
   if (!fits) await first
   return (
-    await Promise.all([first, withOlderLeader(zk, paths.slice(paths.length >> 1), limits)])
+    await Promise.all([first, withApacheLeader(zk, paths.slice(paths.length >> 1), limits)])
   ).flat()
 }
 

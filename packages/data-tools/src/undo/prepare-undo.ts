@@ -28,7 +28,7 @@ import {
   readLive,
   type Scope,
 } from './node-states.ts'
-import { olderLeader, versionRisk, withOlderLeader } from './node-versions.ts'
+import { apacheLeader, versionRisk, withApacheLeader } from './node-versions.ts'
 import type { CounterLimits } from './sequence-counters.ts'
 import { ambiguous, forgottenAdvice, UndoError } from './undo-error.ts'
 import {
@@ -266,9 +266,11 @@ async function checkVersions(
   // A new node has the leader of its nearest ancestor that stays.
   const anchorOf = ({ path, creates, parent }: Step): string =>
     creates && parent ? anchorOf(parent) : path
-  const older = new Set(await withOlderLeader(zk, [...new Set(raised.map(anchorOf))], options))
+  const unversioned = new Set(
+    await withApacheLeader(zk, [...new Set(raised.map(anchorOf))], options),
+  )
   const stepsByReason = Map.groupBy(raised, (step) => {
-    if (older.has(anchorOf(step))) return olderLeader
+    if (unversioned.has(anchorOf(step))) return apacheLeader
     if (step.creates) return undefined
     if (!rights.has(step.live!.acl, Perms.admin)) return 'that needs the ADMIN permission'
     return step.live!.stat.dataLength > options.requestBytesMax * 0.9

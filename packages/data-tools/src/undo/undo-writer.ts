@@ -19,7 +19,7 @@ import {
   type NodeState,
   readNode,
 } from './node-states.ts'
-import { createAtVersion, olderLeader, withOlderLeader } from './node-versions.ts'
+import { createAtVersion, apacheLeader, withApacheLeader } from './node-versions.ts'
 import { type CounterLimits, raiseCounter } from './sequence-counters.ts'
 import { isMasked, isSameAcl } from './interim-acl.ts'
 import {
@@ -116,7 +116,7 @@ export class UndoWriter {
     const steps = planned.filter(({ problem }) => problem === undefined)
     if (steps.length === 0) return
     const code = steps.length > batchStepsMax ? 'split' : await this.#send(steps, isDeleting)
-    // An older leader reads the new version as the expected one, and checks the WRITE permission.
+    // An Apache ZooKeeper leader reads the new version as the expected one, and checks the WRITE permission.
     if (
       !isDeleting &&
       (code === 'BadVersion' || code === 'NoAuth') &&
@@ -146,9 +146,9 @@ export class UndoWriter {
   async #dropVersions(steps: readonly Step[]): Promise<boolean> {
     const raised = steps.filter(({ version }) => version !== 0)
     const probed = raised.slice(0, 1).map(({ path }) => path)
-    if ((await withOlderLeader(this.#zk, probed, this.#options)).length === 0) return false
+    if ((await withApacheLeader(this.#zk, probed, this.#options)).length === 0) return false
     for (const step of raised) {
-      step.conflict = `its version stays below ${step.version}, because ${olderLeader}`
+      step.conflict = `its version stays below ${step.version}, because ${apacheLeader}`
       dropVersion(step)
     }
     return true

@@ -57,11 +57,11 @@ export async function createNode(
     return await zk.createWithStat(path, value, { ...options, acl, ...(ttl && { ttl }) })
   if (ttl !== undefined || Object.values(options).includes(true))
     throw treeError('BAD_ARGUMENTS', '"version" goes only with "value" and "acl".', { path })
-  const { createAtVersion, olderLeader, withOlderLeader } =
+  const { createAtVersion, apacheLeader, withApacheLeader } =
     await import('@quorate/data-tools/undo/node-versions')
   const limits = { chroot: '', requestBytesMax }
-  if ((await withOlderLeader(zk, [path], limits)).length > 0) {
-    const message = `${path} cannot get version ${version}, because ${olderLeader}. Nothing was written. Upgrade the leader, or restore the node with version 0.`
+  if ((await withApacheLeader(zk, [path], limits)).length > 0) {
+    const message = `${path} cannot get version ${version}, because ${apacheLeader}. Nothing was written. Make a Quorate server the leader, or restore the node with version 0.`
     throw treeError('UNIMPLEMENTED', message, { path })
   }
   const node = { path, value, acl, kind: undefined, version }
