@@ -9,6 +9,7 @@ import { renderLogEvents } from './generate-log-events.ts'
 import { renderMetrics } from './generate-metrics.ts'
 import { renderPackages } from './generate-packages.ts'
 import { renderProbeNames } from './generate-probe-names.ts'
+import { renderVectorAdler32 } from './generate-vector-adler32.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
 export const generatedRegions: readonly GeneratedRegion[] = [
@@ -25,5 +26,10 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     page: 'packages/simulator/src/probes/probe-names.ts',
     name: 'code probes',
     render: renderProbeNames,
+  },
+  {
+    page: 'packages/protocol/src/platform/vector-adler32.ts',
+    name: 'assembled routine',
+    render: renderVectorAdler32,
   },
 ]
