@@ -95,6 +95,7 @@ const apiClient = '^packages/admin/src/v1/client/'
 const server = '^packages/server/src'
 // The server, the entry point of its threads, and the description of a running server.
 const serverRoots = `${server}/(server|lifecycle/running-server|partitions/group-worker)\\.ts`
+const entryPoints = ['/src/main\\.ts$', '/cli/src/exports/', '/src/.*-(worker|process)\\.ts$']
 
 module.exports = {
   forbidden: [
@@ -142,6 +143,13 @@ module.exports = {
       from: { path: server, pathNot: [serverRoots, `${server}/(lifecycle|join)/`] },
       to: { path: serverRoots },
     },
+    {
+      // knip counts a test as a user. This rule finds source that only tests use.
+      name: 'every-file-is-reached',
+      severity: 'error',
+      from: { path: entryPoints },
+      to: { path: '^packages/[^/]+/src/', pathNot: [...entryPoints, '\\.d\\.ts$'], reachable: false },
+    },
     ...engines.map((engine) => ({
       name: `engine-is-private:${engine}`,
       severity: 'error',
@@ -149,7 +157,8 @@ module.exports = {
         path: '^packages/[^/]+/src',
         pathNot: `^packages/consensus/src/(${engine}/|create-engine\\.ts)`,
       },
-      to: { path: `^packages/consensus/src/${engine}/` },
+      // Zab's options are configured elsewhere, and a shadow is a Zab observer of its own.
+      to: { path: `^packages/consensus/src/${engine}/`, pathNot: '/zab-(ports|shadow)\\.ts$' },
     })),
   ],
   options: {

@@ -34,6 +34,7 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
     ['build', 20, 'alone', { command: 'npm run -s build && tsc -p .ci && npm run -s types:published' }],
     ['lint', 25, 'heavy', { command: 'npm run -s lint' }],
     ['layers', 25, 'heavy', { command: 'npm run -s layers' }],
+    ['unused', 10, 'heavy', { command: 'npm run -s unused' }],
   ],
 
   tests: () => [

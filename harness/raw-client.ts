@@ -13,7 +13,7 @@ import { decode, encode } from '@quorate/protocol/jute/codec'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { frame, onFrames } from './frames.ts'
 
-export const frameTimeoutMs = 30_000
+const frameTimeoutMs = 30_000
 const connectTimeoutMs = 10_000
 /** A starting Apache server may accept a connection and never reply on it. */
 const probeTimeoutMs = 1_500

@@ -7,7 +7,7 @@ export interface DecisionRecord {
   readonly status: string
 }
 
-export function decisionRecords(): readonly DecisionRecord[] {
+function decisionRecords(): readonly DecisionRecord[] {
   return filesBelow('docs/adr', '.md')
     .filter((file) => !file.endsWith('/README.md'))
     .map((file) => decisionRecord(file, readText(file)))

@@ -14,8 +14,8 @@ export const apiReportRegion: GeneratedRegion = {
   render: renderApiReport,
 }
 
-/** The notes on docstrings and release tags, except for deprecations, say nothing about a type. */
-const note = /^ *\/\/ (?!.*@deprecated).*\n|(?<=@deprecated) \(undocumented\)/gm
+/** The notes on docstrings and release tags say nothing about a type. */
+const note = /^ *\/\/ .*\n/gm
 
 function renderApiReport(): string {
   // API Extractor follows only the imports within the package that contains its entry point.

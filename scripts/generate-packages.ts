@@ -9,7 +9,7 @@ interface CruiserRule {
 }
 
 /** The packages that each package may import, as `.dependency-cruiser.cjs` has them. */
-export function allowedImports(): ReadonlyMap<string, readonly string[]> {
+function allowedImports(): ReadonlyMap<string, readonly string[]> {
   const require = createRequire(import.meta.url)
   const { forbidden } = require(join(rootDirectory, '.dependency-cruiser.cjs')) as {
     readonly forbidden: readonly CruiserRule[]

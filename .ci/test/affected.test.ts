@@ -89,8 +89,8 @@ test('every suite that is not a slow one lists its paths, and all of them exist'
 })
 
 test('every file of the source selects a suite of real processes', () => {
-  // These list exports, wrap other code under its earlier names, only measure, or are the simulator.
-  const exempt = /\/(?:compat\/|bench\/|simulat(?:or|e)\/|src\/(?:index|internal[\w-]*)\.ts$)/
+  // These list exports, only measure, or are the simulator.
+  const exempt = /\/(?:bench\/|simulat(?:or|e)\/|src\/index\.ts$)/
   const real = suites.filter(({ command }) => /\binterop\//.test(command))
   const files = globSync('packages/*/src/**/*.{ts,tsx}').filter((file) => !exempt.test(file))
   const selects = (file: string) =>
@@ -125,14 +125,17 @@ test('a file beside the listed folders selects the suites of those folders', () 
 })
 
 test('an entry point, and a file in another folder or package, do not count as beside', () => {
-  for (const file of ['tree/src/index.ts', 'tree/src/store/node-store.ts', 'log/src/log-error.ts'])
+  for (const file of [
+    'client/src/index.ts',
+    'tree/src/store/node-store.ts',
+    'log/src/log-error.ts',
+  ])
     assert.ok(!affectedBy(`packages/${file}`).includes('interop/cuts'), file)
 })
 
 test('the messages between servers select the rolling upgrade', () => {
-  const questions = globSync('packages/server/src/**/*.ts').filter(
-    (file) =>
-      /\bquestions: |peer-questions\.ts/.test(readText(file)) && !file.endsWith('/internal.ts'),
+  const questions = globSync('packages/server/src/**/*.ts').filter((file) =>
+    /\bquestions: |peer-questions\.ts/.test(readText(file)),
   )
   assert.ok(questions.length > 3)
   const others = [

@@ -13,7 +13,7 @@ export const floodKinds = [
 ] as const
 export type FloodKind = (typeof floodKinds)[number]
 
-export const writeBytes = 10_000
+const writeBytes = 10_000
 const writes = { request: 'set', conns: 4, pipeline: 1_000, size: writeBytes }
 
 export const floods: Readonly<Record<FloodKind, Figures>> = {

@@ -2,7 +2,6 @@
 import { openAcl } from '@quorate/protocol/client/acl'
 import {
   addWatchRequest,
-  authPacket,
   type CreateRequest,
   pathRecord,
   pathWatchRequest,
@@ -24,14 +23,6 @@ function request<Body>(type: number, codec: Codec<Body>, body: Body, xid = 1): B
 export const ping: Buffer = frame(requestBytes(Xid.ping, OpCode.ping))
 export const closeSession: Buffer = frame(requestBytes(1, OpCode.closeSession))
 export const sync: Buffer = request(OpCode.sync, pathRecord, { path: '/' })
-
-export const addAuth = (login: string): Buffer =>
-  request(
-    OpCode.auth,
-    authPacket,
-    { type: 0, scheme: 'digest', auth: Buffer.from(login) },
-    Xid.auth,
-  )
 
 export const exists = (path: string): Buffer =>
   request(OpCode.exists, pathWatchRequest, { path, watch: false })

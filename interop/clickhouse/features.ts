@@ -15,7 +15,7 @@ export function createQueue(url: string, settings: string): string {
 export const createQueueReader =
   'CREATE MATERIALIZED VIEW reader ENGINE = Memory AS SELECT n FROM queue'
 
-export function createReplica(name: string): string {
+function createReplica(name: string): string {
   return `CREATE TABLE ${name} (k UInt64) ENGINE = ReplicatedMergeTree('/clickhouse/tables/t', '${name}') ORDER BY k`
 }
 

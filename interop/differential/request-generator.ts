@@ -470,7 +470,7 @@ export const superUser = 'super:secret'
 export const superDigest: string = digestId(superUser)
 
 const persistentPaths: readonly string[] = ['~/a/b', '~/e', '~/x', '/zookeeper']
-export const recursivePaths: readonly string[] = ['~/a', '~/s', '~/g', '/']
+const recursivePaths: readonly string[] = ['~/a', '~/s', '~/g', '/']
 
 /** Whether there is a body to cut. */
 function isCuttable(body: Body): boolean {

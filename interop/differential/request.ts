@@ -174,7 +174,7 @@ function writePathFields(
   }
 }
 
-export function textBytes(text: string | { readonly hex: string }, root: string): Uint8Array {
+function textBytes(text: string | { readonly hex: string }, root: string): Uint8Array {
   return typeof text === 'string'
     ? Buffer.from(text.replaceAll('~', root))
     : Buffer.from(text.hex.replaceAll('~', Buffer.from(root).toString('hex')), 'hex')

@@ -4,7 +4,7 @@
  */
 
 /** Stands for every zxid before the round. */
-export const earlierZxid = -1000
+const earlierZxid = -1000
 
 export class ServerView {
   #base = 0

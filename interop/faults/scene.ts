@@ -11,7 +11,7 @@ export interface Scene {
 }
 
 /** The member that reports that it is the leader. */
-export async function leaderOf({ members }: Scene): Promise<FaultMember | undefined> {
+async function leaderOf({ members }: Scene): Promise<FaultMember | undefined> {
   const states = await Promise.all(members.map((member) => member.state()))
   return members.find((_member, i) => states[i]?.mode === 'leader')
 }

@@ -48,7 +48,7 @@ export interface KillResult extends Judgement {
 }
 
 const workerCount = 5
-export const sessionTimeoutMs = 3_000
+const sessionTimeoutMs = 3_000
 const gatherEveryMs = 1_000
 /** The time limit for all workers to finish their work and converge, on a busy machine. */
 const restBoundMs = 60_000

@@ -3,7 +3,6 @@ import { test } from 'node:test'
 import { decisionRecord } from '../generate-adr-index.ts'
 import { errorCodeFamilies } from '../generate-errors.ts'
 import { replaceRegion } from '../generated-region.ts'
-import { referencedFiles } from '../source-graph.ts'
 import { codeLineCount } from '../source-lines.ts'
 
 test('a union of error codes gives its members with their comments', () => {
@@ -46,20 +45,6 @@ test('a decision record needs a title and a status', () => {
     status: 'accepted',
   })
   assert.throws(() => decisionRecord('x.md', '# Packages\n'), /lacks a title/)
-})
-
-test('imports, exports and worker URLs name other files', () => {
-  const text = `import { a } from './a.ts'
-export * from '../b.ts'
-const c = await import('./c.ts')
-const d = new URL('./d.ts', import.meta.url)
-import { e } from '@quorate/protocol'`
-  assert.deepEqual(referencedFiles('packages/x/src/y/z.ts', text), [
-    'packages/x/src/y/a.ts',
-    'packages/x/src/b.ts',
-    'packages/x/src/y/c.ts',
-    'packages/x/src/y/d.ts',
-  ])
 })
 
 test('blank lines and comments are not lines of code', () => {

@@ -20,7 +20,6 @@ import {
   sourceFiles,
 } from '../repository.ts'
 import { codeLineCount } from '../source-lines.ts'
-import { unreachedFiles } from '../source-graph.ts'
 
 const linesMax = 500
 /** In halves, so that this file does not find itself. */
@@ -65,13 +64,6 @@ test('nothing is left to do in a comment, and no check is silenced', () => {
     return forbidden.filter((word) => text.includes(word)).map((word) => `${file}: ${word}`)
   })
   assert.deepEqual(found, [])
-})
-
-test('every source file is reached from a public face or a command', () => {
-  assert.deepEqual(
-    packageNames().flatMap((name) => unreachedFiles(name)),
-    [],
-  )
 })
 
 for (const { page, name, render } of generatedRegions) {

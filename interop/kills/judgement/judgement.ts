@@ -61,7 +61,7 @@ export function judge(evidence: Evidence): Judgement {
   return { problems, figures }
 }
 
-export function testimonyOf(evidence: Evidence): CheckInput {
+function testimonyOf(evidence: Evidence): CheckInput {
   const workerEntries = evidence.workers
     .flatMap(({ name: by, journal }) =>
       journal.entries.map((entry): WorkerEntry => ({ ...entry, by })),

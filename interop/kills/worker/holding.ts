@@ -11,7 +11,7 @@ import { nowUs, sectionPath, type ExclusiveLock } from '../events.ts'
 import { isInDoubt, recordNotCounted, type WorkerContext } from './context.ts'
 
 const holdMostMs = 500
-export const tokenRoot = '/recipes/token-'
+const tokenRoot = '/recipes/token-'
 
 interface Grant<L extends string> {
   readonly lock: L

@@ -60,7 +60,7 @@ describe('the secure client port', () => {
 describe('authProvider.N', () => {
   it('enables the scheme of a built-in class', () => {
     const resolved = resolveLines(`${builtIn}X509AuthenticationProvider`)
-    assert.deepEqual([...resolved.config.aclSchemes!], ['digest', 'ip', 'x509'])
+    assert.deepEqual([...resolved.config.aclSchemes], ['digest', 'ip', 'x509'])
     assert.equal(warningsOf(resolved), '')
     const digest = `DigestAuthenticationProvider.enabled=false\n${builtIn}DigestAuthenticationProvider`
     assert.equal(resolveLines(digest).config.isDigestAuthEnabled, true)

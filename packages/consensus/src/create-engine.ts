@@ -9,8 +9,6 @@ import { createRaft } from './raft/raft.ts'
 import { StandaloneMember } from './standalone/standalone-member.ts'
 import { ZabMember } from './zab/zab-member.ts'
 
-export { ZabShadow } from './zab/zab-shadow.ts'
-
 /** Creates the standalone engine over a ledger that has been loaded. */
 export function createEngine(name: 'standalone', ports: StandalonePorts): Engine
 /**

@@ -41,7 +41,7 @@ import type { EnsembleOperator } from './server/ensemble-server.ts'
 import { EnsembleFleet, type Fleet, standaloneFleet } from './server/fleet.ts'
 import { StandaloneServer } from './server/standalone-server.ts'
 import type { Addition } from './simulation-addition.ts'
-import type { SimulationResult, Violation } from './simulation-result.ts'
+import type { SimulationResult } from './simulation-result.ts'
 import type { StorageChoice } from './store/storage-choice.ts'
 import { drawTopology, type Topology, type TopologyOptions } from './topology.ts'
 import { drawFeatures, featureBudget, featureNames } from './workload/features.ts'
@@ -63,7 +63,7 @@ import { AccessChanges, Tenants, tenantSettings } from './workload/tenants.ts'
 import type { Workload } from './workload/workload.ts'
 import { usPerMs } from './world.ts'
 
-export type { SimulationResult, Violation }
+export type { SimulationResult }
 
 export interface SimulationOptions extends ApplicationCounts {
   readonly seed: number

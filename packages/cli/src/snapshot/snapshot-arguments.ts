@@ -17,7 +17,7 @@ export interface SummaryRange {
   readonly depthMax: number
 }
 
-export const summaryDefaults: SummaryRange = { path: '/', depthMax: 1 }
+const summaryDefaults: SummaryRange = { path: '/', depthMax: 1 }
 
 export const snapshotSyntax: Syntax<SnapshotArguments> = defineSyntax({
   name: 'snapshot',

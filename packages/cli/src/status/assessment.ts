@@ -119,11 +119,12 @@ function resourceNotes(members: readonly AssessedMember[]): readonly string[] {
   )
 }
 
+function groupsNote(count: number, state: string): readonly string[] {
+  const groups = count === 1 ? '1 data group is' : `${count} data groups are`
+  return count === 0 ? [] : [`${groups} ${state}. Run "quorate partitions list".`]
+}
+
 function groupNotes(judgement: Judgement, members: readonly AssessedMember[]): readonly string[] {
-  const note = (count: number, state: string): string[] => {
-    const groups = count === 1 ? '1 data group is' : `${count} data groups are`
-    return count === 0 ? [] : [`${groups} ${state}. Run "quorate partitions list".`]
-  }
   const areWritesStopped = members.some(({ serving }) => serving?.notReady === 'WRITES_STOPPED')
   return [
     ...(areWritesStopped
@@ -131,8 +132,8 @@ function groupNotes(judgement: Judgement, members: readonly AssessedMember[]): r
           'All writes fail, because a merge has stopped them. Finish it, or run "quorate partitions merge --cancel".',
         ]
       : []),
-    ...note(judgement.unavailableGroupCount, 'unavailable on at least one member'),
-    ...note(judgement.degradedGroupCount ?? 0, 'short of replicas that are in sync'),
+    ...groupsNote(judgement.unavailableGroupCount, 'unavailable on at least one member'),
+    ...groupsNote(judgement.degradedGroupCount ?? 0, 'short of replicas that are in sync'),
   ]
 }
 

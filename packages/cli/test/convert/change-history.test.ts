@@ -23,7 +23,7 @@ async function running<T>(storage: string, work: (zk: ZooKeeper) => Promise<T>):
     `quorate.storage=${storage}`,
   ]
   const { config } = resolveConfig({ file: { path: 'zoo.cfg', text: lines.join('\n') } })
-  const history = { ...config.history!, heavyBytesPerSecond: 0 }
+  const history = { ...config.history, heavyBytesPerSecond: 0 }
   const server = await startServer({ config: { ...config, history }, log: { write() {} } })
   const zk = new ZooKeeper(`127.0.0.1:${server.port}`)
   try {

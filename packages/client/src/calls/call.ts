@@ -108,7 +108,7 @@ export interface PendingCalls {
 }
 
 /** A call is assumed to cause the disconnects once this many connections were lost while it was the oldest unanswered call. */
-export const blamesMax = 5
+const blamesMax = 5
 
 export class Call implements Abortable, Bounded {
   readonly operation: Operation<unknown>

@@ -13,7 +13,7 @@ export interface ConnectString {
   readonly chroot: string
 }
 
-export const portDefault = 2181
+const portDefault = 2181
 
 const srvPrefix = 'dns-srv://'
 const schemePattern = /^\s*[a-z][a-z\d+.-]*:\/\//i

@@ -20,7 +20,7 @@ export interface CallMessage extends TracedCall {
 
 export const callChannelName = 'quorate.client.call'
 export const connectionChannelName = 'quorate.client.connection'
-export const stateChannelName = 'quorate.client.state'
+const stateChannelName = 'quorate.client.state'
 
 const { start, end, asyncStart, asyncEnd, error } = tracingChannel<unknown, CallMessage>(
   callChannelName,

@@ -11,7 +11,7 @@ import { diagnosticsTracer } from './diagnostics-tracer.ts'
 import type { Clock, Link, LinkListener, ServerAddress, Transport, World } from '../world.ts'
 
 /** Resolves the host at each dial and tries its addresses one after the other. */
-export const tcpTransport: Transport = {
+const tcpTransport: Transport = {
   dial(address: ServerAddress, listener: LinkListener): Link {
     const socket = connect({
       host: address.host,

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { JoinError } from './join-error.ts'
 import { count, label } from '../json-schemas.ts'
 
-export const identityFormat = 1
+const identityFormat = 1
 
 /** Stored before the first request, so that a repeated request finds the ID that was reserved for it. */
 export interface JoiningIdentity {

@@ -48,7 +48,7 @@ export interface WantedObservers {
 }
 
 /** An observer is released only if the remaining servers stay below this share of their targets. */
-export const releaseThreshold = 0.75
+const releaseThreshold = 0.75
 
 /** A leader creates one for each term, so its timers restart after an election. */
 export class ObserverDemand {

@@ -8,7 +8,7 @@ import { count, label } from '../json-schemas.ts'
 /** Servers let only a superuser write to this node and below it. */
 export const clusterPath = '/zookeeper/cluster'
 export const registryPath = '/zookeeper/cluster/registry'
-export const registryFormat = 1
+const registryFormat = 1
 
 const schemaByField: Record<keyof RegistryState, v.GenericSchema> = {
   clusterId: label,

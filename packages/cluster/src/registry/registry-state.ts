@@ -52,7 +52,7 @@ export const decisionsMax = 32
 export const retiredMax = 1024
 /** Every member can have an entry. With a lower limit, running members would keep displacing each other. */
 const foundersMax = 254
-export const reasonLengthMax = 400
+const reasonLengthMax = 400
 
 export function emptyRegistry(clusterId: string): RegistryState {
   return { clusterId, members: [], retired: [], decisions: [] }

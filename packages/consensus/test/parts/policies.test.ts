@@ -156,21 +156,22 @@ test('a server that cannot enforce grants is not added or promoted while it is r
   assert.deepEqual([gate.isUnable(1_023), gate.isUnable(1_024)], [false, true])
 })
 
+const codesFor = (peer: { capabilities?: number }, isEnforced: boolean): string[] => {
+  const codes: string[] = []
+  const gate = new GrantGate(
+    {
+      clock: new VirtualTime(),
+      host: { enforcesGrants: () => isEnforced } as never,
+      memberships: new MemoryMemberships(membershipOf({ voters: [1, 2] })),
+      report: ({ code }) => void codes.push(code),
+    },
+    new ProposalWindow(1),
+  )
+  assert.equal(gate.refuses(2, peer), codes.includes('PEER_CANNOT_ENFORCE'))
+  return codes
+}
+
 test('a Quorate peer that cannot enforce grants is reported as too old, and Apache ZooKeeper is not', () => {
-  const codesFor = (peer: { capabilities?: number }, isEnforced: boolean): string[] => {
-    const codes: string[] = []
-    const gate = new GrantGate(
-      {
-        clock: new VirtualTime(),
-        host: { enforcesGrants: () => isEnforced } as never,
-        memberships: new MemoryMemberships(membershipOf({ voters: [1, 2] })),
-        report: ({ code }) => void codes.push(code),
-      },
-      new ProposalWindow(1),
-    )
-    assert.equal(gate.refuses(2, peer), codes.includes('PEER_CANNOT_ENFORCE'))
-    return codes
-  }
   const old = { capabilities: PeerCapability.confirmedSync }
   assert.deepEqual(codesFor(old, false), ['PEER_TOO_OLD'])
   assert.deepEqual(codesFor(old, true), ['PEER_TOO_OLD', 'PEER_CANNOT_ENFORCE'])

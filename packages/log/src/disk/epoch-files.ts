@@ -20,15 +20,6 @@ const textBytesMax = 32
  * @throws LogError EPOCH_FILE_BAD
  */
 export function readEpoch(disk: Disk, directory: string, name: EpochName): number | undefined {
-  return readEpochFile(disk, directory, name)
-}
-
-/** The epoch whose write to `currentEpoch` a crash interrupted before the rename, if there is one. */
-export function readPendingCurrentEpoch(disk: Disk, directory: string): number | undefined {
-  return readEpochFile(disk, directory, 'currentEpoch.tmp')
-}
-
-function readEpochFile(disk: Disk, directory: string, name: string): number | undefined {
   if (!disk.list(directory).includes(name)) return undefined
   const path = `${directory}/${name}`
   const text = String.fromCharCode(...readHead(disk, path, textBytesMax))

@@ -17,7 +17,7 @@ import { readHead } from './read-file.ts'
 import { writeFileAtomically } from './epoch-files.ts'
 import { inSteps, type Step } from './steps.ts'
 
-export const partitionedDataFormat = 3
+const partitionedDataFormat = 3
 export const partitionMarkerName = 'partitions.json'
 
 export interface PartitionMarker {

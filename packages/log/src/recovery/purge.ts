@@ -1,5 +1,5 @@
 /**
- * Finds and removes the files that recovery from one of the newest snapshots would not read.
+ * Finds the files that recovery from one of the newest snapshots would not read.
  *
  * A purge keeps the newest N snapshots that look complete, and every log that may hold a record after the oldest of them: the logs that
  * start later, and the one that was being written when that snapshot was taken.
@@ -13,7 +13,7 @@ import {
 } from '../disk/data-directories.ts'
 import { indexAt } from '../directory/inventory.ts'
 import type { Disk } from '../disk/disk.ts'
-import { readFile, unreadableCodes } from '../disk/read-file.ts'
+import { unreadableCodes } from '../disk/read-file.ts'
 import { isPlausibleSnapshot } from '../snapshot/snapshot-reader.ts'
 
 /** Fewer would leave nothing to fall back to. Apache ZooKeeper has the same minimum. */
@@ -51,7 +51,10 @@ export function readableOf(disk: Disk, snapshots: readonly SnapshotFile[]): Snap
   return kept
 }
 
-/** Lists the files that can be purged, without removing them. */
+/**
+ * Lists the files that can be purged, in the order in which to remove them. Logs come last, oldest first: a crash may undo the latest
+ * removals, and the remaining log must have no gap, because learners are synchronised from it.
+ */
 export function findPurgeable(options: PurgeOptions): readonly DataFile[] {
   const { disk, dataDirectory, logDirectory } = options
   const snapshots = listSnapshots(disk, dataDirectory)
@@ -69,24 +72,4 @@ export function logsBefore<Log extends DataFile>(
   keptZxid: number = Infinity,
 ): Log[] {
   return logs.slice(0, indexAt(logs, Math.min(base.zxid, keptZxid)))
-}
-
-/** The total size of the files that {@link purge} would remove. */
-export function purgeableBytes(options: PurgeOptions): number {
-  return findPurgeable(options).reduce((sum, { path }) => sum + sizeOf(options.disk, path), 0)
-}
-
-function sizeOf(disk: Disk, path: string): number {
-  return unlessCode(() => readFile(disk, path, (file) => file.size()), ...unreadableCodes) ?? 0
-}
-
-/**
- * Removes the files that {@link findPurgeable} lists, and returns them. Logs are removed last, oldest first: a crash may undo the latest
- * removals, and the remaining log must have no gap, because learners are synchronised from it. (A gap at the end of an epoch would be
- * undetectable.)
- */
-export function purge(options: PurgeOptions): readonly DataFile[] {
-  const files = findPurgeable(options)
-  for (const file of files) options.disk.remove(file.path)
-  return files
 }

@@ -9,8 +9,6 @@ import { type Txn, txn as txnCodec, type TxnBody } from '@quorate/protocol/txn/t
 import { formatSessionId, formatZxid } from '@quorate/protocol/txn/zxid'
 import { printableText } from './printable-text.ts'
 
-export { printableJson, printableText } from './printable-text.ts'
-
 /**
  * `<time> session 0x… cxid 0x… zxid 0x… <type> <record>`
  *

@@ -33,7 +33,7 @@ export interface TxnLogOptions {
   readonly rollFailed?: (error: Error) => void
 }
 
-export const txnLogDefaults: TxnLogOptions = {
+const txnLogDefaults: TxnLogOptions = {
   preallocateBytes: 64 * 1_048_576,
   fileSizeMax: -1,
   isSyncForced: true,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { readEpoch, readPendingCurrentEpoch, writeEpoch } from '../../src/disk/epoch-files.ts'
+import { readEpoch, writeEpoch } from '../../src/disk/epoch-files.ts'
 import { MemoryDisk } from '../../src/disk/memory-disk.ts'
 import { rethrow } from '../../src/disk/steps.ts'
 
@@ -28,13 +28,6 @@ test('a crash at any step leaves the old epoch or the new one, and the new one a
       assert.ok(epoch === 2 || (epoch === 1 && !isDone), `${epoch} after ${completed} steps`)
     }
   }
-})
-
-test('an epoch that waits in currentEpoch.tmp is found', () => {
-  const disk = new MemoryDisk()
-  assert.equal(readPendingCurrentEpoch(disk, directory), undefined)
-  disk.install(`${directory}/currentEpoch.tmp`, new Uint8Array([0x37]))
-  assert.equal(readPendingCurrentEpoch(disk, directory), 7)
 })
 
 test('a file that holds no number is refused', () => {

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryDisk } from '../../src/disk/memory-disk.ts'
 import { rethrow } from '../../src/disk/steps.ts'
-import { findPurgeable, purge } from '../../src/recovery/purge.ts'
+import { findPurgeable } from '../../src/recovery/purge.ts'
+import { purge } from './purge-files.ts'
 import {
   recover,
   recoverReadOnly,

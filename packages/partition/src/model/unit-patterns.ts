@@ -1,8 +1,8 @@
 /** The patterns that declare units. A `*` matches any characters within one name. Each matching znode is the top node of a unit. */
 import { PartitionError } from '../partition-error.ts'
 
-export const patternCountMax = 64
-export const patternLengthMax = 512
+const patternCountMax = 64
+const patternLengthMax = 512
 /** A unit's path appears in control records, commands and the log. A matching node with a longer path lies outside the units. */
 const unitLengthMax = 1_024
 

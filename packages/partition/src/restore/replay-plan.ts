@@ -46,7 +46,7 @@ export function continues({ first, last }: LogSpan, start: Zxid): boolean {
 }
 
 /** The first transaction after `start` with a timestamp after the requested time. It is at most `start` if that one is too late itself. */
-export function firstLate(span: LogSpan, start: Zxid): Zxid {
+function firstLate(span: LogSpan, start: Zxid): Zxid {
   return span.lateRunFrom(start)?.first ?? Infinity
 }
 

@@ -22,6 +22,10 @@ export const boolean: Codec<boolean> = {
 export const int: Codec<number> = { encode: (w, v) => w.writeInt(v), decode: (r) => r.readInt() }
 /** A long that is a safe integer: zxids, times, counts. */
 export const long: Codec<number> = { encode: (w, v) => w.writeLong(v), decode: (r) => r.readLong() }
+/**
+ * A zxid is a long on the wire.
+ * @alias
+ */
 export const zxid: Codec<Zxid> = long
 export const longBits: Codec<bigint> = {
   encode: (w, v) => w.writeLongBits(v),

@@ -227,7 +227,7 @@ export const txn: Codec<Txn> = {
   },
 }
 
-export function encodeTxnBody(writer: JuteWriter, body: TxnBody): void {
+function encodeTxnBody(writer: JuteWriter, body: TxnBody): void {
   ;(bodyCodec(body.type) as unknown as Codec<TxnBody>).encode(writer, body)
 }
 

@@ -1,17 +1,22 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import zlib from 'node:zlib'
 import { digestId } from '../../src/client/digest-auth.ts'
 import { adler32 } from '../../src/platform/adler32.ts'
 import { crc32 } from '../../src/platform/crc32.ts'
 import { crc32OfWords } from '../../src/platform/short-crc32.ts'
+import { loadVectorAdler32 } from '../../src/platform/vector-adler32.ts'
 import * as fc from 'fast-check'
 
 /** Lengths around the block sizes and thresholds of the algorithms are drawn more often than others. */
 const anyBytes = fc.oneof(
   fc.uint8Array({ maxLength: 300 }),
   fc
-    .tuple(fc.constantFrom(63, 64, 65, 255, 256, 3_799, 3_800, 3_801, 7_600, 9_000), fc.nat(255))
+    .tuple(
+      fc.constantFrom(63, 64, 65, 255, 256, 127, 128, 4_095, 4_096, 4_097, 8_192, 9_000),
+      fc.nat(255),
+    )
     .map(([length, byte]) => new Uint8Array(length).fill(byte)),
 )
 
@@ -80,10 +85,10 @@ test('the id of the digest scheme is the one that Apache ZooKeeper computed', ()
   assert.equal(digestId('nobody').split(':').length, 2)
 })
 
-test('adler32 is the same byte by byte and word by word, at every alignment and for the greatest sums', () => {
+test('Adler-32 is the same byte by byte and in vectors, at every alignment and for the greatest sums', () => {
   const bytes = new Uint8Array(70_000).fill(0xff)
   for (let start = 0; start < 5; start++) {
-    for (const length of [0, 1, 31, 32, 33, 63, 1_000, 1_281, 65_536, 69_000]) {
+    for (const length of [0, 1, 127, 128, 129, 143, 4_095, 1_000, 1_281, 65_536, 69_000]) {
       let expected = 1
       for (let at = start; at < start + length; at++)
         expected = adler32(expected, bytes, at, at + 1)
@@ -94,4 +99,19 @@ test('adler32 is the same byte by byte and word by word, at every alignment and 
       )
     }
   }
+})
+
+test('the vector routine of Adler-32 compiles', () => {
+  const { block, adler32: run } = loadVectorAdler32()
+  block.fill(7, 0, 500)
+  assert.equal(run(1, 500) >>> 0, plainAdler32(block.subarray(0, 500)))
+})
+
+test('a process without WebAssembly computes the same Adler-32', () => {
+  const program = `
+    import { adler32 } from '${import.meta.resolve('../../src/platform/adler32.ts')}'
+    delete globalThis.WebAssembly
+    console.log(String(adler32(1, Buffer.alloc(9_000, 255), 0, 9_000)))`
+  const output = execFileSync(process.execPath, ['--input-type=module', '--eval', program])
+  assert.equal(Number(String(output)), plainAdler32(Buffer.alloc(9_000, 255)))
 })

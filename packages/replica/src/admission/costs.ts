@@ -22,7 +22,10 @@ export function replyCost(replyBytes: number, visitCount = 0): number {
 export const eventCost = 1
 /** A read of this cost or more is heavy. */
 export const heavyCostMin = 64
-/** A checked login counts as heavy, so that a herd of them does not queue before other clients' reads. */
+/**
+ * A checked login counts as heavy, so that a herd of them does not queue before other clients' reads.
+ * @alias
+ */
 export const loginCost: number = heavyCostMin
 /** An event-loop iteration is full at this cost. The system calls of small requests take several times as long. */
 export const iterationCostMax = 10_000

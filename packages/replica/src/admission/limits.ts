@@ -11,7 +11,7 @@ import { parseIpNetwork } from '@quorate/tree/acl/ip-match'
 
 /** Only a superuser may write below `/zookeeper/cluster`. */
 export const limitsPath = '/zookeeper/cluster/limits'
-export const limitCountMax = 256
+const limitCountMax = 256
 export const subjectLengthMax = 1_024
 
 export const limitKinds = ['identity', 'address', 'path'] as const

@@ -13,7 +13,7 @@ import { compareKeys } from '@quorate/tree/stored/ports/key-order'
 import type { ColdReads } from './cold-reads.ts'
 
 /** A list of up to this many names is read in one call. */
-export const namesPerPage = 1_024
+const namesPerPage = 1_024
 
 export class ChildListScan {
   readonly path: Uint8Array

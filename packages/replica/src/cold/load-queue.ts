@@ -6,7 +6,7 @@
 import { Queue } from '../collections/queue.ts'
 import type { ColdReads, Load } from './cold-reads.ts'
 
-export const queuedEventsMax = 10_000
+const queuedEventsMax = 10_000
 const queuedBytesMax = 16 * 1_048_576
 
 interface QueuedEvent {

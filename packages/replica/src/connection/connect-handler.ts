@@ -185,7 +185,7 @@ export class ConnectHandler {
 }
 
 /** Whether the client may query the outcomes of its writes. */
-export function asksOutcomes(connection: ClientConnection): boolean {
+function asksOutcomes(connection: ClientConnection): boolean {
   return can(connection, Capability.outcomes)
 }
 

@@ -20,7 +20,7 @@ export type FrameVerdict = 'accept' | 'shorten' | 'invalid'
 /** @returns whether to go on, or `later` to stop and be given the same frame again */
 export type FrameHandler = (bytes: Uint8Array, start: number, end: number) => boolean | 'later'
 
-export function invalidLength(length: number, lengthMax: number): string {
+function invalidLength(length: number, lengthMax: number): string {
   return `Invalid frame length ${length}; expected 1 to ${lengthMax} bytes (jute.maxbuffer)`
 }
 

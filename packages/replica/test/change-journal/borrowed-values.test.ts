@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { purge } from '@quorate/log/recovery/purge'
+import { purge } from '../../../log/test/recovery/purge-files.ts'
 import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { TxnBody } from '@quorate/protocol/txn/txn-records'

@@ -85,7 +85,7 @@ describe('a JAAS file', () => {
       ['User_b="walnut"', 'an option defines no user'],
     ] as const) {
       const { warnings } = parseJaas(`S { M required\r\nuser_a="a"\r\n${written}\r\n;};`, 'f')
-      assert.match(warnings!.join('\n'), new RegExp(`^JAAS file f line 3: ${clause}(?![^]*walnut)`))
+      assert.match(warnings.join('\n'), new RegExp(`^JAAS file f line 3: ${clause}(?![^]*walnut)`))
     }
   })
 

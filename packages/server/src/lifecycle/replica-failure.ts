@@ -1,5 +1,5 @@
 /** Chooses the error with which a server stops when its replica has failed. */
-import { recoveryFailed } from '../storage/recovered-tree.ts'
+import { recoveryFailed } from '../storage/recovery-failure.ts'
 import { partitionFailure, runningFailure, type ServerError } from './server-error.ts'
 
 export function replicaFailure(

@@ -35,7 +35,7 @@ import { rejoinAdvice } from './data-engine.ts'
 import { type Directories, type LogMarker, readLogMarker } from './log-marker.ts'
 import { findLostFiles } from './lost-files.ts'
 import { withLogAdvice } from './misplaced-log.ts'
-import { recoveryFailed } from './recovered-tree.ts'
+import { recoveryFailed } from './recovery-failure.ts'
 import { examineStopped } from './stopped-verdict.ts'
 
 /** How many entries of a directory are searched for misplaced data. */

@@ -23,7 +23,7 @@ it('follows the machine unless it is set, and then lowers the bounds that do not
       'data',
       `quorate.storage=rocksdb\nquorate.memoryBytesMax=${bytes}`,
     )
-    const { cacheBytes } = withinBudget(config, { write() {} }).storage!
+    const { cacheBytes } = withinBudget(config, { write() {} }).storage
     return [cacheBytes / 2 ** 20, replicaOptionsOf(config).queuedBytesTotalMax / 2 ** 20]
   })
   assert.deepEqual(mebibytes, [64, 64, 256, 1_024])

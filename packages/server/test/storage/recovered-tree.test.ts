@@ -9,7 +9,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
 import { txn } from '@quorate/protocol/txn/txn-records'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import { recoverTree } from '../../src/storage/recovered-tree.ts'
+import { recoverTree } from './recover-tree.ts'
 import { resolveConfig } from '@quorate/config/server-config'
 import { Tree } from '@quorate/tree/tree'
 

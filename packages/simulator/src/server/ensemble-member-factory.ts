@@ -7,30 +7,9 @@ import { ServerReplica, type ServerReplicaParts } from '@quorate/replica/composi
 import { replicaDefaults } from '@quorate/replica/replica-options'
 import { superDigest } from '../client/super-user.ts'
 import { cursorSigner } from './cursor-signer.ts'
+import type { EnsembleMemberOptions } from './ensemble-member-options.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { Member, SimulatedMemberDriver } from './simulated-member-driver.ts'
-import type { ConsensusName } from '@quorate/consensus/engine/engine'
-import type { ZabOptions } from '@quorate/consensus/zab/zab-ports'
-import type { LedgerSettings } from '@quorate/replica/composition/disk-storage'
-import type { EnsembleParts } from '@quorate/replica/member/ensemble-deployment'
-import type { ReplicaOptions } from '@quorate/replica/replica-options'
-
-/** The settings of one simulated member, which a test may change before the member is created. */
-export interface EnsembleMemberOptions {
-  readonly replica: ReplicaOptions
-  /** Default `zab`. */
-  readonly consensus?: ConsensusName
-  /** The options of the engine, whichever it is. Its server ID and tick are the replica's. */
-  readonly zab: ZabOptions
-  /** How long a peer may take to identify itself on the election port. */
-  readonly electionHandshakeTimeoutMs: number
-  /** Whether peers are sent all addresses of this server, and not just the first (`multiAddress.enabled`). */
-  readonly saysAllAddresses: boolean
-  /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
-  readonly isReadOnlyModeEnabled: boolean
-  readonly leaderZone?: EnsembleParts['leaderZone']
-  readonly ledger: LedgerSettings
-}
 
 /** Ticks are short, so that a short run has many elections and timeouts. */
 export const memberTiming: { readonly tickTimeMs: number; readonly initLimit: number } = {

@@ -19,12 +19,8 @@ import {
 import { codeOf, separateLogDirectory } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import { usPerMs } from '../world.ts'
-import {
-  asMember,
-  memberOptions,
-  replicaPartsOf,
-  type EnsembleMemberOptions,
-} from './ensemble-member-factory.ts'
+import { asMember, memberOptions, replicaPartsOf } from './ensemble-member-factory.ts'
+import type { EnsembleMemberOptions } from './ensemble-member-options.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { KnownTxns } from './known-txns.ts'
 import { HardStateWatcher } from './hard-state-watcher.ts'

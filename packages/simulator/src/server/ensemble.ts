@@ -18,7 +18,7 @@ import { KnownTxns } from './known-txns.ts'
 import type { Member, SimulatedMemberDriver } from './simulated-member-driver.ts'
 import type { MembershipParser } from './simulated-memberships.ts'
 import { drawStreamSettings } from './stream-settings.ts'
-import type { EnsembleMemberOptions } from './ensemble-member-factory.ts'
+import type { EnsembleMemberOptions } from './ensemble-member-options.ts'
 
 export interface EnsembleOptions {
   /** The default is Zab. */

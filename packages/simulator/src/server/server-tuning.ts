@@ -11,7 +11,7 @@ import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { World } from '../world.ts'
 import { drawSettings } from './ensemble-settings.ts'
-import type { EnsembleMemberOptions } from './ensemble-member-factory.ts'
+import type { EnsembleMemberOptions } from './ensemble-member-options.ts'
 
 export interface ServerTuning {
   readonly replica?: Partial<ReplicaOptions>

@@ -13,7 +13,7 @@ import { type ProcessListener, SimulatedDriver } from './simulated-driver.ts'
 import { standaloneSnapshotSettings } from './simulated-snapshots.ts'
 import { drawStreamSettings } from './stream-settings.ts'
 
-export const serverOptions: Omit<ReplicaOptions, 'random'> = {
+const serverOptions: Omit<ReplicaOptions, 'random'> = {
   ...replicaDefaults,
   tickTimeMs: 200,
   minSessionTimeoutMs: 400,

@@ -34,7 +34,7 @@ test('mutants refer only to values that exist', () => {
 
 test('a mutant that takes a type for a value, or names what nobody declares, is found out', () => {
   const file = 'log/src/recovery/purge.ts'
-  const original = 'export function purge('
+  const original = 'export function findPurgeable('
   const mutants = [
     ['type', 'new Disk()'],
     ['nobody', 'nobody()'],
@@ -81,7 +81,11 @@ test('a mutant whose place has changed is refused', () => {
 
 test('a mutant that makes no program of a file is refused', () => {
   const file = 'log/src/recovery/purge.ts'
-  const edit = { file, original: 'export function purge(', replacement: 'export function (purge(' }
+  const edit = {
+    file,
+    original: 'export function findPurgeable(',
+    replacement: 'export function (findPurgeable(',
+  }
   const mutant = { name: 'broken', explanation: '', edits: [edit] }
   assert.throws(() => mutate(mutant, file, textOf(file)))
 })

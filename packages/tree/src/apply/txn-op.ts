@@ -138,7 +138,7 @@ export class TxnOp {
 }
 
 /** Skips and validates an ACL vector. */
-export function skipAclVector(reader: JuteReader): void {
+function skipAclVector(reader: JuteReader): void {
   const count = reader.readCount()
   for (let i = 0; i < count; i++) {
     reader.readInt()

@@ -15,14 +15,12 @@ const mode = z.enum(['off', 'report', 'enforce'])
 export type AccessMode = z.infer<typeof mode>
 
 export const modeSettingSchema = z.strictObject({ mode })
-export type ModeSetting = z.infer<typeof modeSettingSchema>
 
 const name = z.string()
 const roles = z.array(z.string())
 const password = z.string().min(1).max(1_024).optional().describe('Generated if it is left out')
 
 export const newUserSchema = z.strictObject({ name, password, roles: roles.default([]) })
-export type NewUser = z.input<typeof newUserSchema>
 
 const keepOldMs = z.int().min(0).max(31_536_000_000).describe('How long the old one stays valid')
 
@@ -31,10 +29,8 @@ export const userChangeSchema = z.strictObject({
   roles: roles.optional().describe('Replaces the roles'),
   rotation: z.strictObject({ password, keepOldMs: keepOldMs.default(0) }).optional(),
 })
-export type UserChange = z.input<typeof userChangeSchema>
 
 export const userRemovalSchema = z.strictObject({ name, endSessions: queryBoolean.default(false) })
-export type UserRemoval = z.infer<typeof userRemovalSchema>
 
 export const grantKeySchema = z.strictObject({
   subject: z
@@ -50,12 +46,10 @@ export type AccessGrant = z.infer<typeof accessGrantSchema>
 export const revocationKeySchema = z.strictObject({
   subject: z.string().describe('[user:]NAME, x509:SUBJECT or sasl:PRINCIPAL'),
 })
-export type RevocationKey = z.infer<typeof revocationKeySchema>
 
 export const revocationSchema = revocationKeySchema.extend({
   endSessions: z.boolean().default(false),
 })
-export type Revocation = z.input<typeof revocationSchema>
 
 const accessUserSchema = z.object({
   name,

@@ -9,7 +9,7 @@ import { statSchema, valueSchema } from './nodes.ts'
 import { pathSchema, queryBoolean, queryInteger, sessionIdSchema, zxidSchema } from './scalars.ts'
 import { endEventSchema } from './watch.ts'
 
-export const historyEntriesPerPageMax = 1000
+const historyEntriesPerPageMax = 1000
 
 const changeTypes = ['created', 'changed', 'deleted', 'acl'] as const
 const cursorSchema = z.string().describe('Continues after this event, on any server')

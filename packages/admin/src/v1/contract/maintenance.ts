@@ -12,7 +12,6 @@ export const transferSchema = z.object({
   to: z.number(),
   durationMs: z.number(),
 })
-export type Transfer = z.infer<typeof transferSchema>
 
 export const drainQuerySchema = z.object({ serverId: z.coerce.number().int().optional() })
 export type DrainQuery = z.infer<typeof drainQuerySchema>

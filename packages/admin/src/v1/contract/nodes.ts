@@ -13,7 +13,7 @@
 import { z } from 'zod'
 import { pathSchema, queryBoolean, queryInteger, sessionIdSchema, zxidSchema } from './scalars.ts'
 
-export const childrenPerPageMax = 1000
+const childrenPerPageMax = 1000
 export const childNamesPerPageMax = 10_000
 export const deletedDescendantsMax = 10_000
 const versionMin = -(2 ** 31)
@@ -64,7 +64,6 @@ export const nodeStateSchema = z.object({
 export type NodeState = z.infer<typeof nodeStateSchema>
 
 export const nodeQuerySchema = z.strictObject({ path: pathSchema })
-export type NodeQuery = z.infer<typeof nodeQuerySchema>
 
 export const treeNodeSchema = z.object({
   path: z.string(),

@@ -65,7 +65,6 @@ export type LimitSetting = z.infer<typeof limitSettingSchema>
 export const storedLimitSchema = limitSettingSchema.extend({
   warning: z.string().optional().describe('Why the limit may match nothing'),
 })
-export type StoredLimit = z.infer<typeof storedLimitSchema>
 
 const limitInUseSchema = limitSettingSchema.extend({
   matchedPerSecond: z.number(),

@@ -3,12 +3,11 @@ import { z } from 'zod'
 import { nodeStateSchema } from './nodes.ts'
 import { pathSchema } from './scalars.ts'
 
-export const watchedPathsMax = 200
+const watchedPathsMax = 200
 
 export const watchBodySchema = z.strictObject({
   paths: z.array(pathSchema).min(1).max(watchedPathsMax),
 })
-export type WatchBody = z.infer<typeof watchBodySchema>
 
 const watchedNodeSchema = nodeStateSchema.extend({ path: z.string() })
 

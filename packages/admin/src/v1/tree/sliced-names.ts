@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 
 const sliceLength = 8192
 
-export async function* slicesOf(names: Iterable<string>): AsyncGenerator<string[]> {
+async function* slicesOf(names: Iterable<string>): AsyncGenerator<string[]> {
   let slice: string[] = []
   for (const name of names) {
     if (slice.push(name) < sliceLength) continue

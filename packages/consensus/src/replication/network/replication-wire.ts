@@ -1,21 +1,13 @@
 /** The members of the public `replicationWire` namespace. */
 export {
-  type Answer,
   answerCodec,
-  type ClusterIdentity,
   dataOf,
-  hasBetterLog,
-  type Hello,
   helloCodec,
-  hex,
   type Join,
   joinCodec,
   Message,
-  type Question,
   questionCodec,
   QuestionKind,
-  type ServerState,
-  type Welcome,
   welcomeCodec,
   wireVersion,
 } from './messages.ts'

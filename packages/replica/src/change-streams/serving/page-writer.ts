@@ -131,14 +131,14 @@ export function asPending(page: Uint8Array): Uint8Array {
 }
 
 /** Appends `buffer value · Stat`. */
-export function writeNode(tree: Tree, node: number, out: JuteWriter): void {
+function writeNode(tree: Tree, node: number, out: JuteWriter): void {
   tree.znodes.writeData(node, out)
   const at = out.reserve(statLength)
   tree.writeStat(node, out.bytes, at)
 }
 
 /** Appends a null value and a Stat of zeros. */
-export function writeUnreadable(out: JuteWriter): void {
+function writeUnreadable(out: JuteWriter): void {
   out.writeInt(-1)
   const at = out.reserve(statLength)
   out.bytes.fill(0, at, at + statLength)

@@ -10,9 +10,9 @@ import {
   waitMsMax,
 } from './member-job.ts'
 
-export const barrierPath: string = `${memberRoot}/barrier`
+const barrierPath: string = `${memberRoot}/barrier`
 export const doubleBarrierRoot: string = `${memberRoot}/double`
-export const doubleBarrierMemberCount = 2
+const doubleBarrierMemberCount = 2
 
 /** Clients that arrive in the same round use the same double barrier. */
 const roundMs = 3_000

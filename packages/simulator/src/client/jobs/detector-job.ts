@@ -2,7 +2,7 @@
 import { type FailureDetector, failureDetector, heartbeat } from '@quorate/recipes'
 import { type JobParts, type MemberJob, memberRoot, type Rest } from './member-job.ts'
 
-export const beatsPath: string = `${memberRoot}/beats`
+const beatsPath: string = `${memberRoot}/beats`
 const intervalMs = 400
 
 export class DetectorJob implements MemberJob {

@@ -10,7 +10,7 @@ import { type JobParts, type MemberJob, memberRoot, type Rest } from './member-j
 
 const basePath = `${memberRoot}/services`
 const name = 'greeter'
-export const servicePath: string = `${basePath}/${name}`
+const servicePath: string = `${basePath}/${name}`
 
 export class DiscoveryJob implements MemberJob {
   readonly #parts: JobParts

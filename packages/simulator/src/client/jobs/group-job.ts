@@ -3,7 +3,7 @@ import { type Group, group, groupMember } from '@quorate/recipes'
 import { keepNode } from './kept-node-job.ts'
 import { type JobParts, type MemberJob, memberRoot, type Rest, waitMsMax } from './member-job.ts'
 
-export const groupPath: string = `${memberRoot}/group`
+const groupPath: string = `${memberRoot}/group`
 
 export class GroupJob implements MemberJob {
   readonly #parts: JobParts

@@ -138,7 +138,7 @@ class KeptNodeJob implements MemberJob {
 }
 
 /** Whether the servers permanently refuse ephemeral nodes for this session. */
-export function isRefused(error: unknown): boolean {
+function isRefused(error: unknown): boolean {
   return error instanceof ZooKeeperError && error.code === 'EphemeralOnLocalSession'
 }
 

@@ -12,7 +12,7 @@ import {
   waitMsMax,
 } from './member-job.ts'
 
-export const partyPath: string = `${memberRoot}/party`
+const partyPath: string = `${memberRoot}/party`
 
 const stayMsMax = 1_000
 

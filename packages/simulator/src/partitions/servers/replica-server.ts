@@ -6,11 +6,8 @@ import type { GroupId } from '@quorate/partition/model/records'
 import type { UnitPatterns } from '@quorate/partition/model/unit-patterns'
 import type { PeerDriver } from '@quorate/replica/composition/server-driver'
 import type { ServerReplica, ServerReplicaParts } from '@quorate/replica/composition/server-replica'
-import {
-  asMember,
-  replicaPartsOf,
-  type EnsembleMemberOptions,
-} from '../../server/ensemble-member-factory.ts'
+import { asMember, replicaPartsOf } from '../../server/ensemble-member-factory.ts'
+import type { EnsembleMemberOptions } from '../../server/ensemble-member-options.ts'
 import { type EnsembleOperator, EnsembleServer } from '../../server/ensemble-server.ts'
 import type { MachineParts } from '../../server/machine.ts'
 import type { Member, SimulatedMemberDriver } from '../../server/simulated-member-driver.ts'

@@ -39,12 +39,12 @@ interface Run {
   readonly count: number
 }
 
-export function childAt(branch: Branch, position: number): Child | undefined {
+function childAt(branch: Branch, position: number): Child | undefined {
   return branch.pages.get(Math.floor(position / pageSize))?.children[position % pageSize]
 }
 
 /** @returns undefined if the position is unknown, or if a loaded page contradicts it */
-export function positionOf(branch: Branch, name: string): number | undefined {
+function positionOf(branch: Branch, name: string): number | undefined {
   for (const [page, { children }] of branch.pages) {
     const found = children.findIndex((child) => child.name === name)
     if (found !== -1) return page * pageSize + found
