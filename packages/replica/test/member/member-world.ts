@@ -21,11 +21,8 @@ import { lend } from '../../../simulator/src/network/lend.ts'
 import { Network } from '../../../simulator/src/network/network.ts'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { Scheduler } from '../../../simulator/src/scheduler.ts'
-import {
-  asMember,
-  replicaPartsOf,
-  type EnsembleMemberOptions,
-} from '../../../simulator/src/server/ensemble-member-factory.ts'
+import { asMember, replicaPartsOf } from '../../../simulator/src/server/ensemble-member-factory.ts'
+import type { EnsembleMemberOptions } from '../../../simulator/src/server/ensemble-member-options.ts'
 import { KnownTxns } from '../../../simulator/src/server/known-txns.ts'
 import {
   type Member,
