@@ -74,8 +74,7 @@ function isSource(file: string): boolean {
 }
 
 function liesBeside(file: string, paths: readonly string[]): boolean {
-  // A package's entry points only list exports, which the build checks.
-  if (!isSource(file) || file.endsWith('/src/index.ts')) return false
+  if (!isSource(file)) return false
   return paths.some((path) => path.startsWith(`${posix.dirname(file)}/`))
 }
 

@@ -124,7 +124,7 @@ test('a file beside the listed folders selects the suites of those folders', () 
   }
 })
 
-test('an entry point, and a file in another folder or package, do not count as beside', () => {
+test('a file in another folder or package does not count as beside', () => {
   for (const file of [
     'client/src/index.ts',
     'tree/src/store/node-store.ts',

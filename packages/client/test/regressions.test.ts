@@ -205,7 +205,7 @@ it('a watch is left at once when the connection is lost with it, however long no
   assert.deepEqual(world.lastLink.requests(), [], 'the server has forgotten it, too')
 })
 
-it('the package installs without scripts, a compiler or third-party packages', async () => {
+it('the package installs without scripts or a compiler', async () => {
   const own = ['client', 'protocol', 'gssapi']
   for (const name of own) {
     const path = new URL(`../../${name}/package.json`, import.meta.url)
@@ -228,7 +228,19 @@ it('the package installs without scripts, a compiler or third-party packages', a
       ),
     ]
     const foreign = installed.filter((one) => !own.includes(one.replace('@quorate/', '')))
-    assert.deepEqual(foreign, [])
+    // The package bundles these, so they must be plain JavaScript.
+    for (const library of foreign) {
+      const location = new URL(`../../../node_modules/${library}/package.json`, import.meta.url)
+      const bundled = JSON.parse(await readFile(location, 'utf8')) as typeof manifest
+      assert.deepEqual(
+        [
+          bundled.gypfile,
+          Object.keys({ ...bundled.dependencies, ...bundled.optionalDependencies }),
+        ],
+        [undefined, []],
+        library,
+      )
+    }
   }
 })
 

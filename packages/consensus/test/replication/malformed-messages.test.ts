@@ -1,8 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as replicationWire from '../../src/replication/network/replication-wire.ts'
+import {
+  helloCodec,
+  joinCodec,
+  Message,
+  questionCodec,
+  QuestionKind,
+  wireVersion,
+} from '../../src/replication/network/messages.ts'
 import { encode } from '@quorate/protocol/jute/codec'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { writeQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
 import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { greetingByEngine } from '../../src/parts/peers/engine-greeting.ts'
@@ -11,7 +19,6 @@ import { engines, Ensemble } from './ensemble.ts'
 import { FakeLink } from '../world/fake-link.ts'
 import { Prng } from '../../../simulator/src/prng.ts'
 
-const { helloCodec, joinCodec, Message, questionCodec, QuestionKind, wireVersion } = replicationWire
 const types = Object.values(Message)
 
 /** Messages of known types with random contents, and then one that no parser accepts. */
@@ -39,7 +46,12 @@ for (const engine of engines) {
       const server = ensemble.servers[round % 3]
       const writer = new JuteWriter()
       const depth = prng.below(3)
-      const hello = encode(helloCodec, { serverId: 77, clusterId: '', isClusterFinal: false })
+      const hello = encode(helloCodec, {
+        serverId: 77,
+        clusterId: '',
+        isClusterFinal: false,
+        capabilities: PeerCapability.grants,
+      })
       const join = {
         epoch: terms[0]!.epoch,
         isFetch: prng.chance(0.2),
@@ -133,7 +145,7 @@ for (const engine of engines) {
           writer,
           greetingByEngine[engine],
           wireVersion,
-          encode(helloCodec, { serverId, ...identity }),
+          encode(helloCodec, { serverId, ...identity, capabilities: PeerCapability.grants }),
         )
         writeQuorumPacket(writer, Message.question, 1, encode(questionCodec, { kind, sender }))
         leader.member!.accept('election', new FakeLink()).received(writer.bytes, 0, writer.position)

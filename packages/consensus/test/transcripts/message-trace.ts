@@ -1,12 +1,16 @@
 /** Renders one direction of a Raft or Paxos connection as text, in the words of each protocol. */
 import type { ConsensusName } from '../../src/engine/engine.ts'
-import * as replicationWire from '../../src/replication/network/replication-wire.ts'
+import {
+  answerCodec,
+  dataOf,
+  Message,
+  questionCodec,
+  QuestionKind,
+} from '../../src/replication/network/messages.ts'
 import { long } from '@quorate/protocol/jute/codec'
 import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
 import type { ReceivedPacket } from '../../src/parts/peers/packet-channel.ts'
 import { signature, zxidText } from '../world/memory-ledger.ts'
-
-const { answerCodec, dataOf, Message, questionCodec, QuestionKind } = replicationWire
 
 const nameByType = new Map(Object.entries(Message).map(([name, type]) => [type as number, name]))
 

@@ -1,7 +1,16 @@
 /** A peer of a Raft or Paxos server that sends only what a transcript tells it to, and traces what it receives. */
 import type { PeerPort } from '../../src/engine/engine.ts'
 import type { Dialling, DialListener } from '../../src/engine/peer-link.ts'
-import * as replicationWire from '../../src/replication/network/replication-wire.ts'
+import {
+  answerCodec,
+  dataOf,
+  helloCodec,
+  joinCodec,
+  Message,
+  questionCodec,
+  QuestionKind,
+  welcomeCodec,
+} from '../../src/replication/network/messages.ts'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode, long, string } from '@quorate/protocol/jute/codec'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
@@ -22,17 +31,6 @@ import type { MemoryServer } from '../world/memory-server.ts'
 import { reconfigTxn, textTransaction } from '../world/transactions.ts'
 import { MessageTrace } from './message-trace.ts'
 import { valuesIn, zxidIn, zxidsIn } from './transcript.ts'
-
-const {
-  answerCodec,
-  dataOf,
-  helloCodec,
-  joinCodec,
-  Message,
-  questionCodec,
-  QuestionKind,
-  welcomeCodec,
-} = replicationWire
 
 /** Parses `2,10-12`. */
 export function idsIn(text: string): readonly number[] {

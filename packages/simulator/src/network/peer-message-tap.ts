@@ -1,17 +1,25 @@
 /** Decodes what Raft and Paxos servers send each other, and reports the votes and acknowledgements, which must be durable. */
-import * as replicationWire from '@quorate/consensus/replication/network/replication-wire'
+import {
+  answerCodec,
+  dataOf,
+  type Join,
+  joinCodec,
+  Message,
+  questionCodec,
+  QuestionKind,
+} from '@quorate/consensus/replication/network/messages'
 import { QuorumPacketSplitter } from '@quorate/protocol/peer/quorum-packet-splitter'
 import type { World } from '../world.ts'
 import type { Endpoint } from './endpoint.ts'
 
-type Packet = Parameters<typeof replicationWire.dataOf>[1]
+type Packet = Parameters<typeof dataOf>[1]
 
 /** One direction of one connection. */
 interface Stream {
   readonly splitter: QuorumPacketSplitter
   /** The epoch of each request for a vote, by question ID. */
   readonly epochByQuestion: Map<number, number>
-  join: replicationWire.Join | undefined
+  join: Join | undefined
 }
 
 export class PeerMessageTap {
@@ -36,7 +44,6 @@ export class PeerMessageTap {
 
   #take(end: Endpoint, stream: Stream, packet: Packet): void {
     const { host, peer } = end
-    const { answerCodec, dataOf, joinCodec, Message, questionCodec, QuestionKind } = replicationWire
     const server = host.name
     switch (packet.type) {
       case Message.question: {
