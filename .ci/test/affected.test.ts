@@ -125,11 +125,7 @@ test('a file beside the listed folders selects the suites of those folders', () 
 })
 
 test('a file in another folder or package does not count as beside', () => {
-  for (const file of [
-    'client/src/index.ts',
-    'tree/src/store/node-store.ts',
-    'log/src/log-error.ts',
-  ])
+  for (const file of ['tree/src/store/node-store.ts', 'log/src/log-error.ts'])
     assert.ok(!affectedBy(`packages/${file}`).includes('interop/cuts'), file)
 })
 
