@@ -154,10 +154,15 @@ class PropertyFinder {
   }
 
   #propertiesOf(variable: OptionVariable): readonly FoundProperty[] {
-    const words = splitOptions(this.#files.variables.get(variable) ?? '')
-    const inherited = new Set(
-      splitOptions(this.#environment[variable] ?? '').map(({ text }) => text),
-    )
+    const assigned = splitOptions(this.#files.variables.get(variable) ?? '')
+    const ofProcess = splitOptions(this.#environment[variable] ?? '')
+    const inherited = new Set(ofProcess.map(({ text }) => text))
+    // A command in the assigned value may pass the process's options on, so it is no evidence that they are replaced.
+    const hasCommand =
+      directVariables.includes(variable) &&
+      assigned.some(({ text }) => text.startsWith(unknownText))
+    const passedOn = ofProcess.filter(({ text }) => !assigned.some((it) => it.text === text))
+    const words = hasCommand ? [...passedOn, ...assigned] : assigned
     const origins = this.#originsOf(variable)
     return words.flatMap((word, at) => {
       const isInherited = inherited.has(word.text)

@@ -171,6 +171,17 @@ describe('environment files', () => {
     )
   })
 
+  it('keep JVMFLAGS of the process if a command may pass it on', () => {
+    const environment = { JVMFLAGS: flag(7) }
+    const filtered = 'JVMFLAGS="$(echo $JVMFLAGS | sed s/-Xmx1g//) -Xmx2g"'
+    assert.equal(withScript(filtered, environment).count, 7)
+    assert.equal(withScript(`JVMFLAGS="$(cat more) ${flag(5)}"`, environment).count, 5)
+    assert.match(
+      withScript('JVMFLAGS="-Xmx$(cat size)"', environment).warnings,
+      /replaces JVMFLAGS/,
+    )
+  })
+
   it('prevent the start if they discard a protection in JVMFLAGS of the process', () => {
     const JVMFLAGS = '-Dzookeeper.audit.enable=true'
     assert.throws(() => withScript('JVMFLAGS=-Xmx1g', { JVMFLAGS }), {
