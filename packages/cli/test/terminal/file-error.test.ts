@@ -64,3 +64,8 @@ it('names the path and a code in every command that is given an unusable file', 
       assert.match(text, /^(?!.*\bE[A-Z]{4,6}\b).* \([A-Z]+_[A-Z_]+\)$/)
     }
 })
+
+it('gives a plain reason for a secret file that cannot be read', async () => {
+  const missing = await runTool(quorate, ['leave', '--secret-file', join(scratch, 'no-secret')])
+  assert.match(missing.notices.join('\n'), /no-secret: it does not exist\. Create one with/)
+})

@@ -153,7 +153,7 @@ function readText(disk: SecretDisk, path: string): string | undefined {
   try {
     return disk.read(path)
   } catch (error) {
-    throw unusable((error as Error).message)
+    throw unusable((error as Error).message, { cause: error })
   }
 }
 
@@ -171,11 +171,12 @@ export function isAdministratorPassword(value: unknown): boolean {
   return isLine && value.trim() !== '' && value.length <= passwordLengthMax
 }
 
-function unusable(problem: string): ServerError {
+function unusable(problem: string, options?: ErrorOptions): ServerError {
   return new ServerError(
     'SECURITY_UNUSABLE',
     ExitCode.invalidInvocation,
     `Cannot use the administrator's password file. ${problem} Copy the file from another member, or create one with: openssl rand -hex 16`,
+    options,
   )
 }
 

@@ -32,11 +32,12 @@ const fileBytesMax = 4_096
  * @throws ServerError SECURITY_UNUSABLE
  */
 export function readSecretFile(path: string, name: string, bytes?: Uint8Array): Uint8Array {
-  const unusable = (reason: string): ServerError =>
+  const unusable = (reason: string, options?: ErrorOptions): ServerError =>
     new ServerError(
       'SECURITY_UNUSABLE',
       ExitCode.invalidInvocation,
       `Cannot use the ${name} in ${path}: ${reason}. Create one with: head -c 32 /dev/urandom | base64`,
+      options,
     )
   let text: string | undefined
   try {
@@ -44,7 +45,7 @@ export function readSecretFile(path: string, name: string, bytes?: Uint8Array): 
     if (stats.isFile() && stats.size <= fileBytesMax)
       text = Buffer.from(bytes ?? readFileSync(path)).toString('latin1')
   } catch (error) {
-    throw unusable((error as Error).message.replace(/, \w+ '[^]*'$/, ''))
+    throw unusable((error as Error).message, { cause: error })
   }
   if (text === undefined)
     throw unusable(`it is not a regular file of at most ${fileBytesMax} bytes`)
