@@ -1,6 +1,6 @@
 /** Converts values to and from the bytes of a node. */
 import { bytesEqual } from '@quorate/protocol/jute/bytes'
-import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
+import { utf8Decode, utf8View } from '@quorate/protocol/platform/utf8'
 import { kindOf } from './value-kind.ts'
 
 /** Converts values to and from the bytes of a node. */
@@ -83,7 +83,7 @@ function utf8Codec(): ValueCodec<unknown> {
         throw new TypeError(
           'the string has a lone surrogate, which UTF-8 cannot represent. Call toWellFormed() to replace it',
         )
-      return utf8Encode(value)
+      return utf8View(value)
     },
     decode: (bytes) => (bytes === null ? '' : exactText(bytes)),
   }
@@ -93,7 +93,7 @@ function utf8Codec(): ValueCodec<unknown> {
 function exactText(bytes: Uint8Array): string {
   const text = utf8Decode(bytes, 0, bytes.length)
   // The decoder replaces malformed input with U+FFFD, so only text with that character needs the costly comparison.
-  if (text.includes('\ufffd') && !bytesEqual(utf8Encode(text), bytes))
+  if (text.includes('\ufffd') && !bytesEqual(utf8View(text), bytes))
     throw new TypeError(
       "the data is not valid UTF-8. To read binary data, use the option codec: 'bytes'",
     )
@@ -102,7 +102,7 @@ function exactText(bytes: Uint8Array): string {
 
 /** Reads any bytes as text, with U+FFFD for malformed input. It is for labels, and for text whose parser has its own rule for damage. */
 export const lenientText: ValueCodec<string> = {
-  encode: utf8Encode,
+  encode: utf8View,
   decode: (bytes) => (bytes === null ? '' : utf8Decode(bytes)),
 }
 
@@ -124,7 +124,7 @@ function jsonCodec(): ValueCodec<unknown> {
       const text: string | undefined = JSON.stringify(value)
       if (text === undefined)
         throw new TypeError(`the value is ${kindOf(value)}, which JSON cannot represent`)
-      return utf8Encode(text)
+      return utf8View(text)
     },
     decode(bytes) {
       if (bytes === null || bytes.length === 0) return null

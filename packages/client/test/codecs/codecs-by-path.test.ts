@@ -42,12 +42,12 @@ describe('codecs by path', () => {
 
   it('write strings where no pattern fits and nothing else was said', () => {
     const plain = codecs({ paths: { '/a': 'json' } })
-    assert.deepEqual(plain.encode('/a', 'x'), utf8Encode('"x"'))
-    assert.deepEqual(plain.encode('/b', 'x'), utf8Encode('x'))
+    assert.deepEqual(plain.encode('/a', 'x'), Buffer.from('"x"'))
+    assert.deepEqual(plain.encode('/b', 'x'), Buffer.from('x'))
   })
 
   it('are overruled by the codec of a call', () => {
-    assert.deepEqual(choice.encode('/config/db', 'x', 'utf8'), utf8Encode('x'))
+    assert.deepEqual(choice.encode('/config/db', 'x', 'utf8'), Buffer.from('x'))
     assert.equal(choice.decode('/config/db', utf8Encode('x'), 'utf8'), 'x')
     assert.throws(() => choice.decode('/a', null, 'nonsense' as never), { code: 'BadArguments' })
   })

@@ -1,7 +1,7 @@
 /** Writes Jute fields one after the other into a buffer that grows. */
 import { copyBytes } from '../platform/copy-bytes.ts'
 import { highHalf, lowHalf, writeInt32 } from './bytes.ts'
-import { utf8Encode, utf8Length, utf8Write } from '../platform/utf8.ts'
+import { utf8Length, utf8View, utf8Write } from '../platform/utf8.ts'
 import { type SessionId, sessionIdHigh, sessionIdLow } from '../txn/zxid.ts'
 
 /** Strings of up to this many code units are encoded in place. Longer ones are encoded once and copied, which saves a pass for their length. */
@@ -92,7 +92,7 @@ export class JuteWriter {
 
   writeString(value: string | null): void {
     if (value === null) return this.writeInt(-1)
-    if (value.length > directTextLengthMax) return this.writeBuffer(utf8Encode(value))
+    if (value.length > directTextLengthMax) return this.writeBuffer(utf8View(value))
     const length = utf8Length(value)
     this.writeInt(length)
     const at = this.#grow(length)

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode, utf8Length, utf8Write } from '../../src/platform/utf8.ts'
 import * as fc from 'fast-check'
@@ -75,3 +76,15 @@ test('a text that was decoded before does not stand for another one of its lengt
   for (let round = 0; round < 2; round++)
     for (const path of paths) assert.equal(utf8Decode(utf8Encode(path)), path)
 })
+
+for (const missing of [['Buffer'], ['TextEncoder', 'TextDecoder']])
+  test(`text is converted in a runtime without ${missing.join(' and ')}`, () => {
+    const program = `
+      for (const name of ${JSON.stringify(missing)}) Object.defineProperty(globalThis, name, { value: undefined })
+      const { utf8Decode, utf8Encode } = await import('${import.meta.resolve('../../src/platform/utf8.ts')}')
+      const bytes = utf8Encode('\\ufeffé🌲\\ud800')
+      console.log(JSON.stringify([[...bytes], utf8Decode(bytes)]))`
+    const output = execFileSync(process.execPath, ['--input-type=module', '--eval', program])
+    const expected = '\ufeffé🌲\ufffd'
+    assert.deepEqual(JSON.parse(String(output)), [[...Buffer.from(expected)], expected])
+  })
