@@ -13,6 +13,8 @@ export interface LockedPackage {
   readonly integrity?: string
   readonly dependencies?: Readonly<Record<string, string>>
   readonly dev?: boolean
+  /** A development package that a shipped one names as an optional peer. */
+  readonly devOptional?: boolean
   readonly link?: boolean
   readonly os?: string | readonly string[]
   readonly cpu?: string | readonly string[]

@@ -50,7 +50,10 @@ export function buildServerTree(tree: string, { arch, node }: TreeOptions): void
     fail('DIST_USAGE', `There is no package for ${arch}. Use x64 or arm64.`)
   const work = workDirectory()
   const locked = lockedPackages('package-lock.json', arch)
-  const shipped = locked.filter(({ name, dev }) => dev !== true && !unusedPackages.test(name))
+  const shipped = locked.filter(
+    ({ name, dev, devOptional }) =>
+      dev !== true && devOptional !== true && !unusedPackages.test(name),
+  )
   const pinned = node === undefined ? lockedPackages('deploy/runtime/package-lock.json', arch) : []
   unpack([...shipped, ...pinned], work)
   const runtime = {
