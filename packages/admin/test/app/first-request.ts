@@ -5,6 +5,9 @@ import { registerHooks } from 'node:module'
 import { resolveConfig } from '@quorate/config/server-config'
 import { startAdmin } from '../../src/start-admin.ts'
 
+// A process that has an admin server has also loaded the server.
+await import('@quorate/server/lifecycle/start-server')
+
 const { config } = resolveConfig({ file: undefined })
 const admin = await startAdmin({
   config: { ...config, admin: { ...config.admin!, port: 0 } },

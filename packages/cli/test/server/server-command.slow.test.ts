@@ -171,7 +171,12 @@ describe('quorate server', () => {
     await using server = await launch(['--client-port', String(port), '--data-dir', 'order'])
     await server.exited
     taken.close()
-    assert.deepEqual(logCodes(server), ['ADMIN_SERVING', 'RECOVERED', 'CLIENT_PORT_UNAVAILABLE'])
+    assert.deepEqual(logCodes(server), [
+      'ADMIN_SERVING',
+      'ADMINISTRATOR_READY',
+      'RECOVERED',
+      'CLIENT_PORT_UNAVAILABLE',
+    ])
     assert.equal((await exitOf(server)).code, 1)
   })
 
