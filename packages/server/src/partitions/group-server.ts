@@ -157,7 +157,7 @@ export class GroupServer {
   }
 
   archived(zxid: Zxid): void {
-    this.#files.space.archivedZxid = zxid
+    this.#files.space.archivedZxid = () => zxid
   }
 
   #newDriver(timer: TxnTracer | undefined): ReplicaDriver {

@@ -24,14 +24,13 @@ export async function backupFeature(
   const parts = { ensemble, driver, partitions, snapshots, health, log, memory }
   const backups = new BackupSwitch(config, parts)
   const archivedZxidOf = (group: number): Zxid => backups.schedule?.archivedZxidOf(group) ?? 0
+  // A purge must keep the logs as soon as this member knows of the first backup, and not only from the next tick.
+  core.files.space.archivedZxid = () => archivedZxidOf(0)
   return {
     view: backups,
     start: () => backups.schedule?.start(),
     reloaded: () => backups.reloaded(),
-    ticked() {
-      core.files.space.archivedZxid = archivedZxidOf(0)
-      partitions?.archived(archivedZxidOf)
-    },
+    ticked: () => partitions?.archived(archivedZxidOf),
     stop: () => backups.stop(),
     questions: {
       backups: ({ from }) => backups.schedule?.reportTo(Number(from)),

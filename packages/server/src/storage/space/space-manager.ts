@@ -61,7 +61,7 @@ export class SpaceManager {
   /** Whether the background check has found damage that it has not repaired. */
   hasOpenFinding = false
   /** While backups are on, their archive needs the log from this transaction on. */
-  archivedZxid: Zxid = 0
+  archivedZxid: () => Zxid = () => 0
   readonly #parts: SpaceManagerParts
   readonly #port: ServerDirectoryPort
   /** Keeps the members of an ensemble from taking their snapshots at the same time. */
@@ -116,7 +116,7 @@ export class SpaceManager {
       compressesSnapshots: compressesSnapshots(port.config),
       historyAgeMsMax: () => port.config.history.ageMsMax,
       hasOpenFinding: () => this.hasOpenFinding,
-      archivedZxid: () => (port.config.backup === undefined ? Infinity : this.archivedZxid),
+      archivedZxid: () => (port.config.backup === undefined ? Infinity : this.archivedZxid()),
       isDiskFull,
       measureVolumes: (done) => replyWith(this.#measureVolumes(), done),
       measured: (measurement) => this.#measured(measurement),

@@ -318,7 +318,9 @@ test('every member keeps the logs that the backups have yet to archive', options
   await using zk = new ZooKeeper(`127.0.0.1:${ensemble.port(await ensemble.leader())}`)
   await zk.create('/unit', '')
   const codes = () => ensemble.ids.flatMap((id) => ensemble.log(id).lines).map(({ code }) => code)
-  await until(() => codes().includes('BACKUP_SAVED'))
+  // The other members learn of the first backup at their next survey.
+  const statusOf = (id: number) => ensemble.server(id).parts!.views.backups.schedule!.status
+  await until(() => ensemble.ids.every((id) => statusOf(id).last !== undefined))
   const folders = ensemble.ids.map((id) => `${ensemble.directory(id)}/version-2`)
   const bringBack = takeAway(directory)
   await writePastPurges(zk, folders)
