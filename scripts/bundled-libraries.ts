@@ -22,12 +22,11 @@ export const externalLibraries: readonly string[] = [
 const libraryDirectory = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/
 
 /**
- * The directories of the libraries whose code is in the output.
+ * The directories of the libraries that the output is made from.
  * @param metafiles of builds that ran in the repository's root
  */
 export function librariesIn(...metafiles: readonly Metafile[]): readonly string[] {
   const directories = metafiles
-    .flatMap(({ outputs }) => Object.values(outputs))
     .flatMap(({ inputs }) => Object.keys(inputs))
     .flatMap((input) => libraryDirectory.exec(input) ?? [])
   return [...new Set(directories)].toSorted()

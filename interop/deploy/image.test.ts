@@ -48,7 +48,15 @@ test('without variables, a standalone server runs as process 1 in a read-only ro
   await outputOf(server, 'nc -z localhost 2181')
   await outputOf(server, 'zkCli.sh -server zoo1:2181 create /kept yes')
   assert.match(await outputOf(server, 'ls /datalog/version-2'), /^log\./m)
-  assert.doesNotMatch(server.log, /"CONFIG_(?!KEY_INERT)/)
+  // The image passes its two defaults in this variable.
+  assert.match(
+    server.log,
+    /Read from JAVA_TOOL_OPTIONS: quorate.drainTimeout, admin.serverAddress\."/,
+  )
+  assert.doesNotMatch(
+    server.log,
+    /"CONFIG_(?!KEY_INERT|SOURCE_READ","msg":"Read from JAVA_TOOL_OPTIONS)/,
+  )
   assert.equal(await server.stop(), 0)
   assert.match(server.log, /SERVER_STOPPED/)
 
