@@ -15,8 +15,7 @@ export {
   type StartInMemoryServerOptions,
 } from './in-memory/in-memory-server.ts'
 export type { StopOptions } from './server/hosted-server.ts'
-export type { AdminOption } from './server/admin-port.ts'
-export type { Settings, StorageOption } from './server/server-settings.ts'
+export type { AdminOption, Settings, StorageOption } from './server/server-settings.ts'
 export type { SecurityOptions, TestCertificate } from './server/test-security.ts'
 export type { Expirable } from './client/end-session.ts'
 export type { AnyZooKeeper, IsolateOptions, TestClientOptions } from './client/test-clients.ts'

@@ -2,13 +2,20 @@
 import type { HostPort } from '@quorate/protocol/peer/host-port'
 import * as v from 'valibot'
 import type { Applicant } from '../registry/id-allocation.ts'
-import {
-  sessionSecretSchema,
-  sessionTermsSchema,
-  type SessionSecret,
-  type SessionTerms,
-} from './session-secret.ts'
+import { sessionProtections, type SessionSecret, type SessionTerms } from './session-secret.ts'
 import { count, label } from '../json-schemas.ts'
+
+const protectionSchema = v.picklist(sessionProtections)
+const keyHex = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/))
+
+const sessionSecretSchema: v.GenericSchema<SessionSecret> = v.object({
+  protection: protectionSchema,
+  key: keyHex,
+})
+const sessionTermsSchema: v.GenericSchema<SessionTerms> = v.object({
+  protection: v.optional(protectionSchema),
+  keyId: v.optional(keyHex),
+})
 
 /** A member, as it describes itself when it asks whether it still is one. */
 export interface MemberClaim {

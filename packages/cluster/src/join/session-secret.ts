@@ -2,7 +2,6 @@
  * The secret from which an ensemble derives its session passwords, as the join protocol hands it to a new member. A server is
  * admitted only if clients can move between it and the member that admits it.
  */
-import * as v from 'valibot'
 
 /** The steps from computed passwords to secret ones. Servers on neighbouring steps accept each other's passwords. */
 export const sessionProtections = ['off', 'accept', 'issue', 'require'] as const
@@ -20,18 +19,6 @@ export interface SessionTerms {
   /** A MAC of a constant, which identifies the key without revealing it. */
   readonly keyId?: string | undefined
 }
-
-const protectionSchema = v.picklist(sessionProtections)
-const keyHex = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/))
-
-export const sessionSecretSchema: v.GenericSchema<SessionSecret> = v.object({
-  protection: protectionSchema,
-  key: keyHex,
-})
-export const sessionTermsSchema: v.GenericSchema<SessionTerms> = v.object({
-  protection: v.optional(protectionSchema),
-  keyId: v.optional(keyHex),
-})
 
 /**
  * Why clients could not move between a member and a server that asks to join, if they could not.

@@ -17,9 +17,10 @@ import {
 import { socketWorld } from '../client/test-world.ts'
 import { PeerNetwork } from '../network/peer-network.ts'
 import { ReservedPorts } from '../network/reserved-ports.ts'
-import { type AdminOption, adminSettings } from '../server/admin-port.ts'
 import { isPortTaken, silence } from '../server/hosted-server.ts'
 import {
+  type AdminOption,
+  adminSettings,
   loopback,
   portSettings,
   type Settings,

@@ -6,16 +6,6 @@ import type { RunningServer } from '@quorate/server/lifecycle/running-server'
 import { startServer } from '@quorate/server/lifecycle/start-server'
 import type { LogSink } from '@quorate/server/logging/server-log'
 import type { Machine } from '@quorate/server/machine'
-import type { Settings } from './server-settings.ts'
-
-export interface AdminOption {
-  /** Also starts the admin HTTP server with the console, on a free port unless `admin.serverPort` is set. Default false. */
-  readonly admin?: boolean
-}
-
-export function adminSettings({ admin = false }: AdminOption): Settings {
-  return { 'admin.enableServer': String(admin), 'admin.serverPort': 0 }
-}
 
 export class AdminPort {
   #running: RunningAdmin | undefined

@@ -144,3 +144,12 @@ function textOf(lines: Settings): string {
     .map(([key, value]) => `${key}=${value}\n`)
     .join('')
 }
+
+export interface AdminOption {
+  /** Also starts the admin HTTP server with the console, on a free port unless `admin.serverPort` is set. Default false. */
+  readonly admin?: boolean
+}
+
+export function adminSettings({ admin = false }: AdminOption): Settings {
+  return { 'admin.enableServer': String(admin), 'admin.serverPort': 0 }
+}

@@ -9,9 +9,11 @@ import { type AnyZooKeeper, type IsolateOptions, TestClients } from '../client/t
 import { socketWorld } from '../client/test-world.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
 import { ReservedPorts } from '../network/reserved-ports.ts'
-import { type AdminOption, AdminPort, adminSettings } from './admin-port.ts'
+import { AdminPort } from './admin-port.ts'
 import { HostedServer, type HostedServerParts, silence } from './hosted-server.ts'
 import {
+  type AdminOption,
+  adminSettings,
   type Settings,
   serverConfig,
   type StorageOption,
