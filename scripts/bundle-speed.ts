@@ -20,11 +20,15 @@ const coreFile = new RegExp(`[\\\\/]packages[\\\\/](${corePackages})[\\\\/]src[\
 export const oneCoreChunk: Plugin = {
   name: 'one-core-chunk',
   setup(bundle) {
-    bundle.onResolve({ filter: /^quorate:replica$/ }, () => ({ path: replica, sideEffects: true }))
+    // The first import that esbuild resolves decides whether a file has side effects, so this matches all of them.
+    bundle.onResolve({ filter: /\/server-replica(\.ts)?$/ }, () => ({
+      path: replica,
+      sideEffects: true,
+    }))
     bundle.onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const text = readFileSync(path, 'utf8')
       if (coreFile.test(path) || !coreImport.test(text)) return undefined
-      return { contents: `${text}import 'quorate:replica'\n`, loader: 'ts' }
+      return { contents: `${text}import './server-replica.ts'\n`, loader: 'ts' }
     })
   },
 }
