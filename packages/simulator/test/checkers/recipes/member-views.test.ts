@@ -56,8 +56,8 @@ test('member-views: nobody sees again what came before what was seen', () => {
   assert.equal(judged(memberViews, [...chronicle, ...right]), undefined)
   const back = [looked({ a: '2' }), looked({ a: '1' })]
   assert.match(judged(memberViews, [...chronicle, ...back])!, /older than one already seen/)
-  const anew = [looked({ a: '2' }), { type: 'memberEnded', client } as const]
-  assert.equal(judged(memberViews, [...chronicle, ...anew, looked({ a: '1' })]), undefined)
+  const afterEnd = [looked({ a: '2' }), { type: 'memberEnded', client } as const]
+  assert.equal(judged(memberViews, [...chronicle, ...afterEnd, looked({ a: '1' })]), undefined)
 })
 
 test('member-views: an answer is no older than its question', () => {
