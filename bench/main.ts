@@ -17,6 +17,7 @@ const benchmarks: ProgramTable = {
   changes: { script: 'changes/main.ts', summary: "the change stream and etcd's watch" },
   floods: { script: 'floods/main.ts', summary: 'a quiet client beside a flood' },
   large: { script: 'large/main.ts', summary: 'the loads of large installations' },
+  interfaces: { script: 'interfaces/main.ts', summary: 'each feature as users call it' },
   idle: { script: 'idle/main.ts', summary: 'the CPU time of idle servers' },
   builds: { script: 'builds/main.ts', summary: 'this build against another checkout' },
   holder: { script: 'client/holder.ts', summary: 'a distant lock holder against Curator' },
