@@ -12,6 +12,8 @@ export interface Load {
   readonly pipeline: number
   /** The share of reads, in percent. */
   readonly reads: number
+  /** Further options of zkbench, which etcd does not support. */
+  readonly treeOptions?: Figures
 }
 
 export const loads: readonly Load[] = [
@@ -25,6 +27,25 @@ export const loads: readonly Load[] = [
 
 export const unmixedLoads: readonly Load[] = loads.filter(({ reads }) => reads !== 90)
 
+const small = { conns: 50, pipeline: 1, reads: 0 }
+const queue = { size: 100, keys: 1, roots: '/zkb/queue-keys' }
+
+/** Loads on nodes of 100 bytes that need ZooKeeper's data model. */
+export const treeLoads: readonly Load[] = [
+  { ...small, name: 'Sequential creates, 50 × 1', treeOptions: { ...queue, request: 'create' } },
+  {
+    ...small,
+    name: 'Creates and deletes, 50 × 1',
+    treeOptions: { ...queue, request: 'create-and-delete' },
+  },
+  {
+    ...small,
+    name: '45% gets, 45% lists, 50 × 1',
+    reads: 90,
+    treeOptions: { size: 100, keys: 100, roots: '/zkb/listed', lists: 45 },
+  },
+]
+
 /** With `serializable`, etcd serves reads locally, without asking a quorum, as ZooKeeper does. */
 const common = { size: 1_024, serializable: 1 }
 
@@ -34,19 +55,23 @@ export interface LoadComparison {
   readonly furtherWorkloads?: (cluster: Cluster) => readonly Workload[]
 }
 
-/** Compares three servers of each system. The case `loaded` has the memory at the end of each round's last load. */
+/** Compares three servers of each system. The case `loaded` has the memory at the end of each round's last load that all systems support. */
 export function compareLoads(
   plan: WarmPlan & { readonly scratch: string },
   { systems, loads: chosen, furtherWorkloads = () => [] }: LoadComparison,
   reporter: Reporter,
 ): Promise<void> {
+  const lastOfAll = chosen.findLast(({ treeOptions }) => treeOptions === undefined)!
   return withClusters(plan, systems, 3, async (clusters) => {
     await startAll(clusters, reporter)
     const contenders = clusters.map((cluster) =>
       cluster.contender([
-        ...chosen.map((load, i) =>
-          workloadOf(cluster, { ...common, ...load, ...(i > 0 && { nosetup: 1 }) }, figuresOf),
-        ),
+        ...chosen
+          .filter(({ treeOptions }) => treeOptions === undefined || cluster.system.name !== 'etcd')
+          .map(({ treeOptions, ...load }, i) => {
+            const keys = treeOptions ?? (i > 0 ? { nosetup: 1 } : {})
+            return workloadOf(cluster, { ...common, ...load, ...keys }, figuresOf)
+          }),
         ...furtherWorkloads(cluster),
       ]),
     )
@@ -57,7 +82,7 @@ export function compareLoads(
         (name, { memoryMb, ...figures }) => {
           const report = reporter(server, repetition)
           report(name, figures)
-          if (name === chosen.at(-1)!.name) report('loaded', { memoryMb: memoryMb! })
+          if (name === lastOfAll.name) report('loaded', { memoryMb: memoryMb! })
         },
     )
   })

@@ -1,7 +1,7 @@
 /** Compares Quorate with Apache ZooKeeper and etcd, or with another build. bench/README.md describes the method. */
 import { resolve } from 'node:path'
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { compareLoads, loads, unmixedLoads } from '../load/standard-loads.ts'
+import { compareLoads } from '../load/standard-loads.ts'
 import { leafPath, timedStart, zkbench } from '../load/zkbench.ts'
 import { count, parseOptions, positive, someOf } from '../runner/options.ts'
 import { record, recordParts } from '../runner/record.ts'
@@ -9,7 +9,7 @@ import { warmOptions, type Workload } from '../runner/warm-comparison.ts'
 import { type Cluster, compare, type Measure } from '../servers/cluster.ts'
 import { administeredQuorate, etcd, javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
 import { failover, leaderChanges } from './leader-changes.ts'
-import { peerTables, renderBuildTables } from './peer-report.ts'
+import { peerLoads, peerTables, renderBuildTables } from './peer-report.ts'
 
 const options = parseOptions({
   only: someOf(['comparison', 'leader-changes']),
@@ -61,7 +61,11 @@ if (options.other === '')
     if (part === 'leader-changes')
       return compare(options, [administeredQuorate('Quorate'), ...others], leaderChanges, reporter)
     const systems = [quorate('Quorate'), ...others]
-    await compareLoads(options, { systems, loads, furtherWorkloads: sessionWorkloads }, reporter)
+    await compareLoads(
+      options,
+      { systems, loads: peerLoads, furtherWorkloads: sessionWorkloads },
+      reporter,
+    )
     return compare(options, systems, [failover, startUp, largeTree], reporter)
   })
 else
@@ -73,7 +77,6 @@ else
         quorate('Quorate'),
         quorate('Other build', { checkout: resolve(options.other) }),
       ]
-      const chosen = unmixedLoads.filter(({ reads, pipeline }) => reads === 0 || pipeline > 1)
-      return compareLoads(options, { systems, loads: chosen }, reporter)
+      return compareLoads(options, { systems, loads: peerLoads }, reporter)
     },
   )

@@ -1,8 +1,10 @@
 /** The tables and the chart of the comparison with ZooKeeper and etcd. */
-import { type Load, loads } from '../load/standard-loads.ts'
+import { type Load, loads, treeLoads } from '../load/standard-loads.ts'
 import { renderBarChart } from '../runner/bar-chart.ts'
 import type { Figure, FigureKey, Medians } from '../runner/medians.ts'
 import type { Render } from '../runner/record.ts'
+
+export const peerLoads: readonly Load[] = [...loads, ...treeLoads]
 
 const outage = { case: 'failover', figure: 'outageMs' }
 const memory = { case: 'loaded', figure: 'memoryMb' }
@@ -38,21 +40,21 @@ function renderRatios(medians: Medians, chosen: readonly Load[], base: string): 
 }
 
 export function renderBuildTables(medians: Medians): string {
-  const chosen = loads.filter(({ name }) => medians.cases.includes(name))
   return [
     medians.conditions,
-    ...renderLoadTables(medians, chosen),
-    ...renderRatios(medians, chosen, medians.servers[1]!),
+    ...renderLoadTables(medians, peerLoads),
+    ...renderRatios(medians, peerLoads, medians.servers[1]!),
   ].join('\n\n')
 }
 
 function renderPeerTables(medians: Medians): string {
+  const measured = peerLoads.filter(({ name }) => medians.cases.includes(name))
   return [
     medians.conditions,
-    ...renderLoadTables(medians, loads),
+    ...renderLoadTables(medians, measured),
     ...renderRatios(
       medians,
-      loads.filter(({ reads }) => reads === 0),
+      measured.filter(({ reads, treeOptions }) => reads === 0 || treeOptions !== undefined),
       'ZooKeeper',
     ),
     medians.table(

@@ -1,10 +1,11 @@
-//! Runs a list of creates with a fixed pipeline depth; used for set-up and by the `fill` mode.
+//! Runs a list of creates or deletes with a fixed pipeline depth; used for set-up and by the `fill` mode.
 use crate::*;
 
 pub enum BulkOp {
     Create(Vec<u8>, i32),
     /// A node whose value cannot be compressed, stamped with the key that `load` expects.
     CreateRandom(Vec<u8>, u32),
+    Delete(Vec<u8>),
 }
 
 pub struct Bulk<'a> {
@@ -53,6 +54,7 @@ impl<'a> Driver for Bulk<'a> {
                         c.zk_create(&p, &self.data, 0, 0, t)
                     }
                 }
+                Some(BulkOp::Delete(p)) => c.zk_delete(&p, t),
                 None => {
                     self.stopped[ci] = true;
                     break;

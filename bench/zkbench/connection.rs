@@ -82,10 +82,12 @@ pub struct PendingRequest {
 pub const K_GET: u8 = 1;
 pub const K_SET: u8 = 2;
 pub const K_CREATE: u8 = 3;
+pub const K_DELETE: u8 = 4;
 pub const K_EXISTS: u8 = 5;
 pub const K_CLOSE: u8 = 6;
 pub const K_SYNC: u8 = 7;
 pub const K_WATCH: u8 = 8;
+pub const K_LIST: u8 = 9;
 
 /// A gRPC message that is sent in several frames, as flow control allows.
 #[derive(Default)]
@@ -174,6 +176,20 @@ impl Connection {
         put_buffer(&mut self.w, b"anyone");
         put_i32(&mut self.w, flags);
         self.pending.push_back(PendingRequest { t, key, kind: K_CREATE, xid: x, fin: false, ok: false });
+    }
+
+    pub fn zk_delete(&mut self, path: &[u8], t: u64) {
+        let x = self.hdr(4 + path.len() + 4, 2);
+        put_buffer(&mut self.w, path);
+        put_i32(&mut self.w, -1);
+        self.pending.push_back(PendingRequest { t, key: 0, kind: K_DELETE, xid: x, fin: false, ok: false });
+    }
+
+    pub fn zk_list(&mut self, path: &[u8], t: u64) {
+        let x = self.hdr(4 + path.len() + 1, 8);
+        put_buffer(&mut self.w, path);
+        self.w.push(0);
+        self.pending.push_back(PendingRequest { t, key: 0, kind: K_LIST, xid: x, fin: false, ok: false });
     }
 
     pub fn zk_sync(&mut self, path: &[u8], t: u64) {

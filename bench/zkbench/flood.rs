@@ -8,7 +8,6 @@
 use crate::*;
 
 const OP_PING: i32 = 11;
-const OP_GET_CHILDREN: i32 = 8;
 const OP_ADD_WATCH: i32 = 106;
 const PERSISTENT_RECURSIVE: i32 = 1;
 const KEY_COUNT: usize = 16;
@@ -93,7 +92,7 @@ impl Driver for Flood {
                 ("set", true) => c.etcd_upload(path, &self.data, t),
                 ("get", false) => c.zk_get(path, false, 0, t),
                 ("get", true) => c.etcd_get(path, true, 0, t),
-                ("list", false) => zk_request(c, OP_GET_CHILDREN, LISTED_PATH, &[0]),
+                ("list", false) => c.zk_list(LISTED_PATH.as_bytes(), t),
                 ("list", true) => c.etcd_list(LISTED_PATH, t),
                 _ => die("--request must be set, get, list or connect"),
             }

@@ -1,9 +1,27 @@
 //! The `load` mode: a mix of reads and writes on a fixed set of keys.
 use crate::*;
 
+/// The parent of the nodes that a load creates. They are deleted after the measurement.
+const QUEUE_PATH: &str = "/zkb/queue";
+const SEQUENTIAL: i32 = 2;
+
+#[derive(PartialEq)]
+pub enum Write {
+    Set,
+    Create,
+    /// Each connection deletes a node as soon as it has created it.
+    CreateAndDelete,
+}
+
 pub struct LoadDriver {
     pub paths: Vec<Vec<u8>>,
     pub permille: u64,
+    /// The share of the requests that list the first root instead of reading a key.
+    pub list_permille: u64,
+    pub listed: Vec<u8>,
+    pub write: Write,
+    /// The nodes that each connection has created and not yet deleted.
+    pub created: Vec<Vec<Vec<u8>>>,
     pub rng: u64,
     pub size: usize,
     pub depth: usize,
@@ -92,7 +110,8 @@ impl Driver for LoadDriver {
             let (root, keys) = (self.next_roots[ci], self.paths.len() / self.root_count);
             self.next_roots[ci] = (root + self.root_step) % self.root_count;
             let k = (root * keys + r as usize % keys) as u32;
-            let rd = (r >> 32) % 1000 < self.permille;
+            let choice = (r >> 32) % 1000;
+            let rd = choice < self.permille;
             if !rd && self.is_random {
                 randomize(&mut self.data, r as u32)
             }
@@ -108,12 +127,18 @@ impl Driver for LoadDriver {
                     c.etcd_put(&self.paths[k as usize], &d, k, t);
                     self.data = d;
                 }
+            } else if choice < self.list_permille {
+                c.zk_list(&self.listed, t)
             } else if rd {
                 if self.readop == 3 {
                     c.zk_exists(&self.paths[k as usize], false, k, t)
                 } else {
                     c.zk_get(&self.paths[k as usize], false, k, t)
                 }
+            } else if self.write == Write::CreateAndDelete && !self.created[ci].is_empty() {
+                c.zk_delete(&self.created[ci].pop().unwrap(), t)
+            } else if self.write != Write::Set {
+                c.zk_create(format!("{QUEUE_PATH}/n-").as_bytes(), &self.data, SEQUENTIAL, k, t)
             } else {
                 stamp(&mut self.data, k);
                 let d = std::mem::take(&mut self.data);
@@ -123,7 +148,7 @@ impl Driver for LoadDriver {
         }
     }
 
-    fn done(&mut self, _ci: usize, _c: &mut Connection, p: &PendingRequest, err: i32, body: &[u8], t: u64) {
+    fn done(&mut self, ci: usize, _c: &mut Connection, p: &PendingRequest, err: i32, body: &[u8], t: u64) {
         if p.key == u32::MAX {
             return;
         }
@@ -163,7 +188,7 @@ impl Driver for LoadDriver {
             }
             return;
         }
-        if p.kind == K_CREATE {
+        if p.kind == K_CREATE && self.t0 == u64::MAX {
             if err != 0 && err != -110 {
                 self.err(format!("setup create err {}", err))
             }
@@ -177,6 +202,13 @@ impl Driver for LoadDriver {
                     && get_i32(body, 0) as usize == self.size
                     && (self.size < 4 || get_i32(body, 4) as u32 == p.key)
                     && get_i32(body, 4 + self.size + 52) as usize == self.size
+            } else if p.kind == K_LIST {
+                get_i32(body, 0) as usize == self.paths.len() / self.root_count
+            } else if p.kind == K_CREATE {
+                self.created[ci].push(body[4..].to_vec());
+                body[4..].starts_with(QUEUE_PATH.as_bytes())
+            } else if p.kind == K_DELETE {
+                body.is_empty()
             } else {
                 body.len() == 68 && get_i32(body, 52) as usize == self.size
             };
@@ -186,7 +218,7 @@ impl Driver for LoadDriver {
         }
         self.total += 1;
         if t >= self.t0 && t < self.t1 {
-            if p.kind == K_GET || p.kind == K_EXISTS {
+            if [K_GET, K_EXISTS, K_LIST].contains(&p.kind) {
                 self.hr.add(t - p.t)
             } else {
                 self.hw.add(t - p.t)
@@ -239,15 +271,25 @@ pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str)
     let warm = a.f("warm", 1.0);
     let pids = a.pids();
     let rate = a.f("rate", 0.0);
-    // Roots other than /zkb must exist.
+    // Roots outside /zkb must exist.
     let roots = a.s("roots", "/zkb");
     let roots: Vec<&str> = roots.split(',').collect();
     let paths: Vec<Vec<u8>> =
         if a.n("tree", 0) == 1 { tree_paths(keys) } else { roots.iter().flat_map(|root| key_paths(root, keys)).collect() };
+    let write = match a.s("request", "set").as_str() {
+        "set" => Write::Set,
+        "create" => Write::Create,
+        "create-and-delete" => Write::CreateAndDelete,
+        _ => die("--request must be set, create or create-and-delete"),
+    };
     let path_count = paths.len();
     let mut e = Engine::open(&hosts, conns, etcd, 30000);
     if !etcd {
-        let (b, _) = bulk(&mut e, 8, 0, -110, false, ops_from_list(vec![BulkOp::Create(b"/zkb".to_vec(), 0)]));
+        let own_roots = roots.iter().copied().filter(|root| root.starts_with("/zkb/"));
+        let queue = (write != Write::Set).then_some(QUEUE_PATH);
+        let parents = ["/zkb"].into_iter().chain(own_roots).chain(queue);
+        let creates = parents.map(|path| BulkOp::Create(path.into(), 0)).collect();
+        let (b, _) = bulk(&mut e, 8, 0, -110, false, ops_from_list(creates));
         if b.errs > 0 {
             die("cannot create /zkb")
         }
@@ -255,6 +297,10 @@ pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str)
     let mut d = LoadDriver {
         paths,
         permille,
+        list_permille: 10 * a.n("lists", 0),
+        listed: roots[0].into(),
+        write,
+        created: vec![vec![]; conns],
         rng: 0x9E3779B97F4A7C15 ^ epoch(),
         size,
         depth: if rate > 0.0 { 0 } else { depth },
@@ -330,6 +376,8 @@ pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str)
         e.poll(&mut d, 10)
     }
     let undrained: usize = e.conns.iter().map(|c| if c.alive { c.depth(etcd) } else { 0 }).sum();
+    let mut created = std::mem::take(&mut d.created);
+    d.errs += bulk(&mut e, 16, 0, 0, false, Box::new(|ci, _| created[ci].pop().map(BulkOp::Delete))).0.errs;
     e.close_all();
     let mut h = Histogram::new();
     h.merge(&d.hr);

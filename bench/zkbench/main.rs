@@ -31,7 +31,7 @@ use tls::*;
 
 const USAGE: &str = "usage: zkbench load|changes|fill|connect|failover|flood|quiet|probe --hosts HOST:PORT,... [--proto zk|etcd] [--pids PID,...] \
 [--conns N] [--pipeline N] [--reads PERCENT] [--size BYTES] [--keys N] [--secs S] [--warm S] [--count N] [--kill-pid PID] \
-[--request set|get|list|connect] [--watchers N] [--since MS] \
+[--request set|get|list|connect|create|create-and-delete] [--lists PERCENT] [--watchers N] [--since MS] \
 [--readers N] [--rate WRITES_PER_S] [--random 1] [--leader HOST:PORT] [--roots PATH,... [--alternate 1]] [--key-store PEM --trust-store PEM]";
 
 const RLIMIT_NOFILE: i32 = 7;
