@@ -12,7 +12,11 @@ export interface Load {
   readonly pipeline: number
   /** The share of reads, in percent. */
   readonly reads: number
-  /** Further options of zkbench, which etcd does not support. */
+}
+
+/** A load that needs ZooKeeper's data model, which etcd lacks. */
+export interface TreeLoad extends Load {
+  /** Further options of zkbench. */
   readonly treeOptions?: Figures
 }
 
@@ -30,8 +34,7 @@ export const unmixedLoads: readonly Load[] = loads.filter(({ reads }) => reads !
 const small = { conns: 50, pipeline: 1, reads: 0 }
 const queue = { size: 100, keys: 1, roots: '/zkb/queue-keys' }
 
-/** Loads on nodes of 100 bytes that need ZooKeeper's data model. */
-export const treeLoads: readonly Load[] = [
+export const treeLoads: readonly TreeLoad[] = [
   { ...small, name: 'Sequential creates, 50 × 1', treeOptions: { ...queue, request: 'create' } },
   {
     ...small,
@@ -51,7 +54,7 @@ const common = { size: 1_024, serializable: 1 }
 
 export interface LoadComparison {
   readonly systems: readonly System[]
-  readonly loads: readonly Load[]
+  readonly loads: readonly TreeLoad[]
   readonly furtherWorkloads?: (cluster: Cluster) => readonly Workload[]
 }
 

@@ -1,10 +1,10 @@
 /** The tables and the chart of the comparison with ZooKeeper and etcd. */
-import { type Load, loads, treeLoads } from '../load/standard-loads.ts'
+import { type Load, loads, type TreeLoad, treeLoads } from '../load/standard-loads.ts'
 import { renderBarChart } from '../runner/bar-chart.ts'
 import type { Figure, FigureKey, Medians } from '../runner/medians.ts'
 import type { Render } from '../runner/record.ts'
 
-export const peerLoads: readonly Load[] = [...loads, ...treeLoads]
+export const peerLoads: readonly TreeLoad[] = [...loads, ...treeLoads]
 
 const outage = { case: 'failover', figure: 'outageMs' }
 const memory = { case: 'loaded', figure: 'memoryMb' }
