@@ -86,9 +86,21 @@ const allow = {
     'simulator',
     'testkit',
   ],
-  testkit: ['protocol', 'tree', 'consensus', 'log', 'replica', 'config', 'security', 'server', 'admin', 'client'],
+  testkit: [
+    'protocol',
+    'tree',
+    'consensus',
+    'log',
+    'replica',
+    'config',
+    'security',
+    'server',
+    'admin',
+    'client',
+  ],
 }
-const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|cluster|partition|backup|simulator'
+const ioFree =
+  'protocol|tree|consensus|log|replica|client|recipes|cluster|partition|backup|simulator'
 // Only the factory may import from an engine's folder.
 const engines = ['standalone', 'zab', 'raft', 'paxos']
 const apiClient = '^packages/admin/src/v1/client/'
@@ -109,8 +121,7 @@ module.exports = {
     {
       name: 'no-io-in-io-free-packages',
       severity: 'error',
-      // zlib's CRC-32 is a pure function.
-      from: { path: `^packages/(${ioFree})/src`, pathNot: ['/src/node/', '/platform/crc32\\.ts$'] },
+      from: { path: `^packages/(${ioFree})/src`, pathNot: '/src/node/' },
       to: { dependencyTypes: ['core'] },
     },
     {
@@ -148,7 +159,11 @@ module.exports = {
       name: 'every-file-is-reached',
       severity: 'error',
       from: { path: entryPoints },
-      to: { path: '^packages/[^/]+/src/', pathNot: [...entryPoints, '\\.d\\.ts$'], reachable: false },
+      to: {
+        path: '^packages/[^/]+/src/',
+        pathNot: [...entryPoints, '\\.d\\.ts$'],
+        reachable: false,
+      },
     },
     ...engines.map((engine) => ({
       name: `engine-is-private:${engine}`,

@@ -9,7 +9,7 @@ import { renderLogEvents } from './generate-log-events.ts'
 import { renderMetrics } from './generate-metrics.ts'
 import { renderPackages } from './generate-packages.ts'
 import { renderProbeNames } from './generate-probe-names.ts'
-import { renderVectorAdler32 } from './generate-vector-adler32.ts'
+import { renderVectorChecksums } from './generate-vector-checksums.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
 export const generatedRegions: readonly GeneratedRegion[] = [
@@ -28,8 +28,8 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     render: renderProbeNames,
   },
   {
-    page: 'packages/protocol/src/platform/vector-adler32.ts',
-    name: 'assembled routine',
-    render: renderVectorAdler32,
+    page: 'packages/protocol/src/platform/vector-checksums.ts',
+    name: 'assembled routines',
+    render: renderVectorChecksums,
   },
 ]

@@ -1,36 +1,22 @@
 /** The checksum of ZooKeeper's logs and snapshots. Every logged byte passes here, and Node does not expose zlib's function (ADR 20). */
-import { ifReadable } from './if-readable.ts'
-import { loadVectorAdler32, vectorBytesMax, type VectorAdler32 } from './vector-adler32.ts'
+import { vectorChecksums } from './vector-checksums.ts'
 
 const modulus = 65_521
 /** The measured length from which the vector routine makes up for its copy. */
-const vectorBytesMin = 128
-
-/** Compiled when it is first needed. It is null without WebAssembly (`--jitless`), or with too little address space (`ulimit -v`). */
-let vector: VectorAdler32 | null | undefined
+const vectorBytesMin = 48
+/** The sums of this many bytes fit into 32 bits. */
+const runBytesMax = 2_048
 
 /** Adler-32 of `bytes[start, end)`, continued from `seed` (1 at the start). */
 export function adler32(seed: number, bytes: Uint8Array, start: number, end: number): number {
-  let sum = seed
-  for (let at = start; at < end; at += vectorBytesMax)
-    sum = addBlock(sum, bytes, at, Math.min(end, at + vectorBytesMax))
-  return sum >>> 0
-}
-
-function addBlock(sum: number, bytes: Uint8Array, start: number, end: number): number {
-  if (end - start < vectorBytesMin) return addBytes(sum, bytes, start, end)
-  if (vector === undefined) vector = ifReadable(loadVectorAdler32) ?? null
-  if (vector === null) return addBytes(sum, bytes, start, end)
-  vector.block.set(end - start === bytes.length ? bytes : bytes.subarray(start, end))
-  return vector.adler32(sum, end - start)
-}
-
-function addBytes(sum: number, bytes: Uint8Array, start: number, end: number): number {
-  let a = sum & 0xffff
-  let b = sum >>> 16
-  for (let at = start; at < end; at++) {
-    a += bytes[at]!
-    b += a
-  }
-  return ((b % modulus) << 16) | (a % modulus)
+  const vector = end - start < vectorBytesMin ? null : vectorChecksums()
+  if (vector !== null) return vector.run(vector.adler32, seed, bytes, start, end)
+  let a = seed & 0xffff
+  let b = seed >>> 16
+  for (let at = start; at < end; a %= modulus, b %= modulus)
+    for (const runEnd = Math.min(end, at + runBytesMax); at < runEnd; at++) {
+      a += bytes[at]!
+      b += a
+    }
+  return ((b << 16) | a) >>> 0
 }

@@ -8,7 +8,3 @@ declare class TextDecoder {
   constructor(encoding: 'utf-8', options: { readonly ignoreBOM: boolean })
   decode(bytes: Uint8Array): string
 }
-
-declare module 'node:zlib' {
-  export function crc32(bytes: Uint8Array, seed: number): number
-}

@@ -1,7 +1,6 @@
-/** CRC-32 by lookup tables, for a few bytes. Every write needs two, and each takes less time than a call of zlib. */
+/** CRC-32 by lookup tables, for a few bytes. Every write needs two, and each takes less time than a call of the vector routine. */
 
-/** Four concatenated slicing-by-4 tables: the CRC contribution of a byte that is followed by 0, 1, 2 and 3 more bytes. */
-const crcTables: Int32Array = buildCrcTables()
+const crcTables: Int32Array = buildCrcTables(4)
 
 /** CRC-32 (IEEE 802.3, reflected), continued from `seed` (0 at the start). */
 export function shortCrc32(seed: number, bytes: Uint8Array, start: number, end: number): number {
@@ -32,8 +31,9 @@ function crcStep(word: number): number {
   return first ^ tables[256 + ((word >>> 16) & 0xff)]! ^ tables[word >>> 24]!
 }
 
-function buildCrcTables(): Int32Array {
-  const tables = new Int32Array(4 * 256)
+/** Concatenated tables of 256 entries: what a byte adds to the CRC if 0, 1, 2 and so on more bytes follow it. */
+export function buildCrcTables(count: number): Int32Array {
+  const tables = new Int32Array(count * 256)
   for (let n = 0; n < 256; n++) {
     let c = n
     for (let k = 0; k < 8; k++) c = c & 1 ? 0xedb88320 ^ (c >>> 1) : c >>> 1

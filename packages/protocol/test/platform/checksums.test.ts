@@ -6,17 +6,14 @@ import { digestId } from '../../src/client/digest-auth.ts'
 import { adler32 } from '../../src/platform/adler32.ts'
 import { crc32 } from '../../src/platform/crc32.ts'
 import { crc32OfWords } from '../../src/platform/short-crc32.ts'
-import { loadVectorAdler32 } from '../../src/platform/vector-adler32.ts'
+import { vectorChecksums } from '../../src/platform/vector-checksums.ts'
 import * as fc from 'fast-check'
 
 /** Lengths around the block sizes and thresholds of the algorithms are drawn more often than others. */
 const anyBytes = fc.oneof(
   fc.uint8Array({ maxLength: 300 }),
   fc
-    .tuple(
-      fc.constantFrom(63, 64, 65, 255, 256, 127, 128, 4_095, 4_096, 4_097, 8_192, 9_000),
-      fc.nat(255),
-    )
+    .tuple(fc.constantFrom(47, 48, 49, 319, 320, 4_095, 4_096, 4_097, 8_192, 9_000), fc.nat(255))
     .map(([length, byte]) => new Uint8Array(length).fill(byte)),
 )
 
@@ -101,17 +98,33 @@ test('Adler-32 is the same byte by byte and in vectors, at every alignment and f
   }
 })
 
-test('the vector routine of Adler-32 compiles', () => {
-  const { block, adler32: run } = loadVectorAdler32()
-  block.fill(7, 0, 500)
-  assert.equal(run(1, 500) >>> 0, plainAdler32(block.subarray(0, 500)))
+test('the vector routines compile', () => {
+  assert.notEqual(vectorChecksums(), null)
 })
 
-test('a process without WebAssembly computes the same Adler-32', () => {
+test('both checksums are right for every length of remainder and around the ends of blocks', () => {
+  const bytes = fc.sample(fc.uint8Array({ minLength: 34_000, maxLength: 34_000 }), 1)[0]!
+  const lengthsFrom = (first: number, count: number): number[] =>
+    Array.from({ length: count }, (_, index) => first + index)
+  const lengths = [lengthsFrom(0, 700), lengthsFrom(16_380, 280), lengthsFrom(33_020, 10)].flat()
+  for (const length of lengths)
+    for (const margin of [0, 3, 256, 257]) {
+      const end = margin + length
+      const around = bytes.subarray(0, end + margin)
+      const span = bytes.subarray(margin, end)
+      assert.equal(crc32(0xfedc_ba98, around, margin, end), zlib.crc32(span, 0xfedc_ba98))
+      assert.equal(adler32(1, around, margin, end), plainAdler32(span))
+    }
+})
+
+test('a process without WebAssembly computes the same checksums', () => {
   const program = `
     import { adler32 } from '${import.meta.resolve('../../src/platform/adler32.ts')}'
+    import { crc32 } from '${import.meta.resolve('../../src/platform/crc32.ts')}'
+    const bytes = Buffer.alloc(9_000, 255)
     delete globalThis.WebAssembly
-    console.log(String(adler32(1, Buffer.alloc(9_000, 255), 0, 9_000)))`
+    console.log(JSON.stringify([adler32(1, bytes, 0, 9_000), crc32(0, bytes, 0, 9_000)]))`
   const output = execFileSync(process.execPath, ['--input-type=module', '--eval', program])
-  assert.equal(Number(String(output)), plainAdler32(Buffer.alloc(9_000, 255)))
+  const bytes = Buffer.alloc(9_000, 255)
+  assert.deepEqual(JSON.parse(String(output)), [plainAdler32(bytes), zlib.crc32(bytes)])
 })
