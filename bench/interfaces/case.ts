@@ -11,6 +11,8 @@ export interface Plan extends JavaOptions {
   readonly nodes: number
   /** The size of the tree in which a case looks for a few nodes. */
   readonly treeNodes: number
+  /** The seconds for which a client and its servers run before their first case. */
+  readonly warmUp: number
   readonly etcd: string
   readonly etcdctl: string
 }
