@@ -1,15 +1,16 @@
 /** Times each feature as users call it, beside a peer or the plain requests that it needs. bench/README.md describes the method. */
 import { resolve } from 'node:path'
 import { repositoryRoot } from '../../harness/repository.ts'
-import { count, parseOptions, someOf } from '../runner/options.ts'
+import { count, parseOptions, someOf, zeroOrMore } from '../runner/options.ts'
 import { record } from '../runner/record.ts'
 import { javaOptions } from '../servers/systems.ts'
 import { type Part, timeCase } from './case.ts'
 import { renderInterfaceTable } from './interface-report.ts'
+import { client, recipes } from './library-parts.ts'
 
-const parts: Readonly<Record<string, Part>> = {}
+const parts: Readonly<Record<string, Part>> = { client, recipes }
 
-const standard = { nodes: 100_000, treeNodes: 1_000_000 }
+const standard = { nodes: 100_000, treeNodes: 1_000_000, warmUp: 8 }
 const options = parseOptions({
   only: someOf(Object.keys(parts)),
   match: '',
@@ -17,6 +18,7 @@ const options = parseOptions({
   repetitions: count(3),
   nodes: count(standard.nodes),
   treeNodes: count(standard.treeNodes),
+  warmUp: zeroOrMore(standard.warmUp),
   etcd: 'etcd',
   etcdctl: 'etcdctl',
   ...javaOptions,
@@ -28,6 +30,7 @@ const isPublishable =
   options.only.length === Object.keys(parts).length &&
   options.match === '' &&
   options.other === '' &&
+  options.warmUp >= standard.warmUp &&
   options.nodes === standard.nodes &&
   options.treeNodes === standard.treeNodes
 
