@@ -5,10 +5,19 @@ import { count, parseOptions, someOf, zeroOrMore } from '../runner/options.ts'
 import { record } from '../runner/record.ts'
 import { javaOptions } from '../servers/systems.ts'
 import { type Part, timeCase } from './case.ts'
+import { commands } from './commands.ts'
+import { consolePages } from './console.ts'
+import { http } from './http.ts'
 import { renderInterfaceTable } from './interface-report.ts'
 import { client, recipes } from './library-parts.ts'
 
-const parts: Readonly<Record<string, Part>> = { client, recipes }
+const parts: Readonly<Record<string, Part>> = {
+  client,
+  recipes,
+  commands,
+  http,
+  console: consolePages,
+}
 
 const standard = { nodes: 100_000, treeNodes: 1_000_000, warmUp: 8 }
 const options = parseOptions({
