@@ -4,8 +4,10 @@ import { after, it } from 'node:test'
 import { creatorAcl, ZooKeeper } from '@quorate/client'
 import { addWatchRequest, pathWatchRequest } from '@quorate/protocol/client/client-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
+import { PartitionHost } from '@quorate/server/partitions/partition-host'
 import type { NodeHistory } from '../src/v1/contract/changes.ts'
 import { ensembleSchema } from '../src/v1/contract/ensemble.ts'
+import { lockListSchema } from '../src/v1/contract/locks.ts'
 import { partitionsSchema, partitionUnitPageSchema } from '../src/v1/contract/partitions.ts'
 import { sessionDetailSchema, sessionPageSchema } from '../src/v1/contract/sessions.ts'
 import { administrator, type Answer, send, startAdminServer } from './admin-fixture.ts'
@@ -61,6 +63,30 @@ it('moves units, and lists them page by page', async () => {
     (await get(`partitions/units?after=${first.next}`)).json,
   )
   assert.deepEqual([first.units[0].unit, second.units[0].unit, second.next], ['/t/a', '/t/b', null])
+})
+
+async function lockPaths(): Promise<unknown> {
+  const { locks, stoppedBy } = lockListSchema.parse((await get('locks')).json)
+  return [locks.map(({ path }) => path), stoppedBy]
+}
+
+it('lists the locks of all groups, also if a group does not know the query', async (t) => {
+  await Promise.all([place('/t/a', 1), place('/t/b', 2)])
+  await using holder = new ZooKeeper(server.connectString)
+  const paths = ['/outside', '/t/a', '/t/b']
+  for (const path of paths)
+    await holder.create(`${path}/_c_0-lock-`, '', {
+      ephemeral: true,
+      sequential: true,
+      createParents: true,
+    })
+  const listings = t.mock.method(PartitionHost.prototype, 'listEphemerals')
+  const calls = t.mock.method(PartitionHost.prototype, 'call')
+  assert.deepEqual(await lockPaths(), [paths, null])
+  assert.equal(listings.mock.callCount(), 0)
+  calls.mock.mockImplementationOnce(() => Promise.resolve(undefined))
+  assert.deepEqual(await lockPaths(), [paths, null])
+  assert.equal(listings.mock.callCount(), 1)
 })
 
 it('needs an administrator for a move with requireAdministrator, and says how to log in', async () => {

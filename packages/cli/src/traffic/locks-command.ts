@@ -1,5 +1,5 @@
 /** `quorate locks`. */
-import type { Lock, LockContender } from '@quorate/admin/v1/contract/locks'
+import type { Lock, LockContender, LockList } from '@quorate/admin/v1/contract/locks'
 import { counted, formatTime } from '@quorate/protocol/platform/message-parts'
 import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { checkedPath } from '@quorate/protocol/client/checked-path'
@@ -11,7 +11,7 @@ import { ChrootPaths } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import { printLines } from '../terminal/text-output.ts'
 
-const locksMax = 200
+const locksPerPage = 200
 /** Leaves room for a host name of 63 characters and a process ID. */
 const identifierLengthMax = 80
 
@@ -44,8 +44,11 @@ export const run: Command = defineCommand(
   async ({ target, path, isJson }, messages, output) => {
     const server = await adminServerOf(target, messages)
     const paths = new ChrootPaths(server)
-    const query = { path: paths.toServer(path), limit: locksMax }
-    const list = await callApi(server, 'GET /v1/locks', { query })
+    const list = await allLocks((after) =>
+      callApi(server, 'GET /v1/locks', {
+        query: { path: paths.toServer(path), limit: locksPerPage, after },
+      }),
+    )
     for (const lock of list.locks)
       for (const each of [lock, ...lock.holders, ...lock.waiters, ...lock.undecided])
         each.path = paths.toClient(each.path)
@@ -62,6 +65,26 @@ export const run: Command = defineCommand(
       messages.warn(`Skipped ${counted(list.deniedCount, 'subtree')} that you may not read.`)
   },
 )
+
+/** A server of release 0.9.0 or earlier has no `next`, and says in `stoppedBy` that its only page is incomplete. */
+async function allLocks(readPage: (after?: string) => Promise<LockList>): Promise<LockList> {
+  const list = await readPage()
+  // The queue and the leases of a semaphore can lead to it on two pages.
+  const listed = new Set(list.locks.map(keyOf))
+  while (typeof list.next === 'string') {
+    const { locks, deniedCount, stoppedBy, next } = await readPage(list.next)
+    list.locks.push(...locks.filter((lock) => !listed.has(keyOf(lock))))
+    for (const lock of locks) listed.add(keyOf(lock))
+    if (list.stoppedBy === 'results') list.stoppedBy = stoppedBy
+    list.deniedCount += deniedCount
+    list.next = next
+  }
+  return list
+}
+
+function keyOf({ recipe, path }: Lock): string {
+  return `${recipe} ${path}`
+}
 
 function linesOf(lock: Lock, index: number): string[] {
   const { path, recipe, holderCount, waiterCount, undecidedCount } = lock

@@ -68,3 +68,13 @@ it('locks shows the holder and the waiter, and prints their names as text', asyn
   await held.release()
   await (await waiting).release()
 })
+
+it('locks lists more locks than one page has', async () => {
+  const options = { ephemeral: true, sequential: true, createParents: true }
+  await Promise.all(
+    Array.from({ length: 250 }, (_, at) => holder.create(`/many/${at}/_c_0-lock-`, '', options)),
+  )
+  const output = await printed(['locks', '/many'])
+  assert.equal(output.match(/\(mutex\)/g)?.length, 250)
+  await holder.delete('/many', { recursive: true })
+})

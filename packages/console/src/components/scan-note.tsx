@@ -4,10 +4,12 @@ import { formatPlural } from '../format/format.ts'
 /** Says how much of the tree a scan has covered, so that a partial result is not mistaken for a complete one. */
 export function ScanNote({
   scan: { visitedCount, deniedCount, stoppedBy },
+  unit = 'node',
 }: {
   readonly scan: Scan
+  readonly unit?: string
 }) {
-  const visited = formatPlural(visitedCount, 'node')
+  const visited = formatPlural(visitedCount, unit)
   return (
     <p class="muted">
       {stoppedBy === null

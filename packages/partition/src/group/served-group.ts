@@ -19,6 +19,7 @@ import { Handovers } from './handovers.ts'
 import { LaneTable } from './lane-table.ts'
 import { CopyQueries } from './queries/copy-queries.ts'
 import { extensionQueries } from './queries/extension-queries.ts'
+import { lockQueries } from './queries/lock-queries.ts'
 import type { AnyQueries } from './queries/query-table.ts'
 import { unitQueries } from './queries/unit-queries.ts'
 import type { WriteCounts } from './queries/write-counts.ts'
@@ -112,8 +113,9 @@ export class ServedGroup {
     const images = new ImageQueries(service, clock)
     const { changes } = service
     const journal = replica.changeJournal
-    const table = {
+    const table: AnyQueries = {
       ...unitQueries(units, writes),
+      ...lockQueries(service.tree, clock, () => this.queries === table),
       ...extensionQueries(units, options),
       ...copies.table,
       ...images.table,

@@ -6,6 +6,7 @@ import type { OutcomeQuestion } from '@quorate/protocol/client/outcome-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { LogCursor, LogPageHead } from '@quorate/replica/persistence/log-page'
 import type { StepRefusal } from '@quorate/replica/requests/subtree-plan'
+import type { LockParentRange, LockParents } from '@quorate/replica/monitoring/lock-parents'
 import type { Identity } from '@quorate/tree/acl/identity'
 import type { LogPoint } from '../backup/cut-record.ts'
 import type { EnsembleHealth } from '../health/ensemble-health.ts'
@@ -191,6 +192,8 @@ export interface GroupQueries {
   countBelow: { args: { path: string }; result: { count: number } }
   /** The session's ephemerals in the units that this group serves. */
   ephemeralsOf: { args: { session: SessionKey }; result: { paths: readonly string[] } }
+  /** The nodes that may be locks, also in the copies that this group does not serve. Unknown to release 0.9.0 and earlier. */
+  lockParents: { args: LockParentRange; result: LockParents }
 }
 
 /** The parts of Quorate's protocol extensions that a group answers. */

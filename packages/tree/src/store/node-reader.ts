@@ -213,6 +213,11 @@ export class NodeReader {
     return this.#owners.ephemeralPaths(session)
   }
 
+  /** The tree may change during the iteration. A node that exists throughout appears at least once, and any other may appear. */
+  lazyEphemeralPaths(session: SessionId): Iterable<Uint8Array> {
+    return this.#owners.lazyEphemeralPaths(session)
+  }
+
   cleanableCount(kind: CleanableKind): number {
     return this.#owners.cleanableCount(kind)
   }

@@ -28,6 +28,8 @@ export interface OwnerIndex {
   /** In the order in which they were created, loaded or renumbered. */
   ephemeralsOf(session: SessionId): Iterable<number>
   ephemeralPaths(session: SessionId): Uint8Array[]
+  /** See `NodeReader.lazyEphemeralPaths`. */
+  lazyEphemeralPaths(session: SessionId): Iterable<Uint8Array>
   cleanableCount(kind: CleanableKind): number
   /** See `NodeReader.cleanablePage`. */
   cleanablePage(kind: CleanableKind, cursor: Uint8Array | undefined, limit: number): PathPage
@@ -91,6 +93,15 @@ export class MemoryOwnerIndex implements OwnerIndex {
 
   ephemeralPaths(session: SessionId): Uint8Array[] {
     return Array.from(this.ephemeralsOf(session), (node) => this.#nodes.pathCopy(node))
+  }
+
+  /** The iteration follows changes to the set, so the count keeps new nodes from prolonging it. */
+  *lazyEphemeralPaths(session: SessionId): Iterable<Uint8Array> {
+    let left = this.ephemeralCountOf(session)
+    for (const node of this.ephemeralsOf(session)) {
+      if (left-- === 0) return
+      yield this.#nodes.pathCopy(node)
+    }
   }
 
   cleanableCount(kind: CleanableKind): number {

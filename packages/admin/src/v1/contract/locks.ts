@@ -7,6 +7,7 @@ import { scanSchema } from './search.ts'
 export const locksQuerySchema = z.strictObject({
   path: pathSchema.optional().describe('A lock, or a subtree to find locks in. Default: /'),
   limit: queryInteger(1, 200).optional().describe('Default: 100'),
+  after: pathSchema.optional().describe('The `next` of the previous page'),
 })
 export type LocksQuery = z.infer<typeof locksQuerySchema>
 
@@ -37,5 +38,10 @@ export const lockSchema = z.object({
 })
 export type Lock = z.infer<typeof lockSchema>
 
-export const lockListSchema = scanSchema.extend({ locks: z.array(lockSchema) })
+export const lockListSchema = scanSchema.extend({
+  visitedCount: z.int().describe('The ephemeral nodes that were examined'),
+  deniedCount: z.int().describe('Subtrees with possible locks that the user may not read'),
+  locks: z.array(lockSchema),
+  next: z.string().nullable().describe('The `after` of the next page, or null on the last one'),
+})
 export type LockList = z.infer<typeof lockListSchema>

@@ -11,6 +11,7 @@ import type { Users } from '../users/users.ts'
 import { ChildLists } from './child-lists.ts'
 import { childNames, childrenPage } from './children-page.ts'
 import { findLocks } from './locks/find-locks.ts'
+import { lockCandidates } from './locks/lock-candidates.ts'
 import { registerNodeReads, registerNodeWrites } from './node-routes.ts'
 import { search } from './search.ts'
 import { subtreeWatches } from './subtree-watches.ts'
@@ -44,9 +45,10 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
   serve(app, 'GET /v1/search', { preHandler }, (request) =>
     users.use(request, (zk) => scan(() => search(zk, request.query))),
   )
-  serve(app, 'GET /v1/locks', { preHandler }, (request) =>
-    users.use(request, (zk) => scan(() => findLocks(zk, request.query))),
-  )
+  serve(app, 'GET /v1/locks', { preHandler }, (request) => {
+    const candidatesOf = lockCandidates.bind(undefined, context.requireParts().core)
+    return users.use(request, (zk) => scan(() => findLocks(zk, candidatesOf, request.query)))
+  })
   const sum = limited(usageScansMax, 'usage scans', usageScansPerAddressMax)
   serve(app, 'GET /v1/usage', { preHandler }, (request, reply) => {
     const left = new AbortController()

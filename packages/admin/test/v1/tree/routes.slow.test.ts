@@ -241,7 +241,33 @@ describe('locks', () => {
     const holder = locks[0].holders[0]
     const waiter = locks[0].waiters[0]
     assert.deepEqual([BigInt(holder.sessionId!), holder.value], [zk.sessionId, text('first')])
-    assert.deepEqual([waiter.sessionId, waiter.value, deniedCount], [null, null, 2])
+    assert.deepEqual([waiter.sessionId, waiter.value, deniedCount], [null, null, 1])
+  })
+
+  it('lists all locks in pages, and counts each unreadable subtree once', async () => {
+    for (const name of ['a', 'b/hidden/x', 'b/hidden/y', 'c', 'd', 'e'])
+      await zk.create(`/paged/${name}/_c_0-lock-`, '', options)
+    await zk.setAcl('/paged/b', aliceOnly)
+    const first = await api.ok<LockList>('GET locks', { path: '/paged', limit: 1 })
+    const second = await api.ok<LockList>('GET locks', { path: '/paged', after: first.next! })
+    assert.deepEqual(
+      [first, second].map((page) => [
+        page.locks.map(({ path }) => path),
+        page.deniedCount,
+        page.next,
+      ]),
+      [
+        [['/paged/a'], 0, '/paged/a'],
+        [['/paged/c', '/paged/d', '/paged/e'], 1, null],
+      ],
+    )
+    const { locks } = await asAlice.ok<LockList>('GET locks', { path: '/paged' })
+    assert.equal(locks.length, 6)
+  })
+
+  it('shows the persistent nodes of a lock whose path is given', async () => {
+    await zk.create('/stuck/_c_0-lock-', 'stuck', { ...options, ephemeral: false })
+    assert.deepEqual(await summary('/stuck'), [['/stuck', 'mutex', 'stuck', '', '']])
   })
 
   it("lists a semaphore's blocked client as a waiter, wherever the scan starts", async () => {

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { startPath } from '../../api/grants.ts'
 import { useResource } from '../../api/use-resource.ts'
-import { navigate, route } from '../../app/router.ts'
+import { href, navigate, route } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import { Card } from '../../components/card.tsx'
@@ -16,8 +16,8 @@ import { type Column, Table } from '../../components/table.tsx'
 import { PathLink, SessionLink, UserText } from '../../components/user-text.tsx'
 import { formatCount, formatDateTime, formatPlural, unknownValue } from '../../format/format.ts'
 
-/** A scan costs the server more in a large tree, so it is repeated less often. */
-const smallScan = { nodesMax: 2_000, refreshMs: 2_000 }
+/** A scan costs the server more with many ephemeral nodes, so it is repeated less often. */
+const smallScan = { nodesMax: 20_000, refreshMs: 2_000 }
 const largeScanRefreshMs = 15_000
 /** Leaves room for a host name of 63 characters and a process ID. */
 const identifierMax = 80
@@ -61,8 +61,9 @@ const columnsWithoutMode = columns.filter(({ title }) => title !== 'Mode')
 
 export function LocksPage() {
   const path = route.value.query.get('path') || startPath.value
+  const after = route.value.query.get('after') || undefined
   const [refreshMs, setRefreshMs] = useState(smallScan.refreshMs)
-  const resource = useResource('GET /v1/locks', { query: { path }, refreshMs })
+  const resource = useResource('GET /v1/locks', { query: { path, after }, refreshMs })
   useEffect(() => {
     const visited = resource.data?.visitedCount
     if (visited !== undefined)
@@ -89,7 +90,15 @@ export function LocksPage() {
                 </Empty>
               </Card>
             )}
-            <ScanNote scan={list} />
+            {list.next !== null && (
+              <p>
+                <a href={href('locks', { path, after: list.next })}>Next locks</a>
+              </p>
+            )}
+            <ScanNote
+              scan={{ ...list, stoppedBy: list.stoppedBy === 'results' ? null : list.stoppedBy }}
+              unit="ephemeral node"
+            />
           </>
         )}
       </Loaded>
@@ -102,7 +111,7 @@ function Subtree({ path, reload }: { readonly path: string; readonly reload: () 
   useEffect(() => setTyped(path), [path])
   const submit = (event: Event): void => {
     event.preventDefault()
-    if (typed === path) reload()
+    if (typed === path && !route.value.query.has('after')) reload()
     else navigate('locks', { path: typed.replace(/(?<=.)\/$/, '') })
   }
   return (

@@ -108,6 +108,18 @@ export class StoredOwnerIndex implements OwnerIndex {
     return cached?.map((node) => this.#cache.pathCopy(node)) ?? this.#indexedPaths(session)
   }
 
+  /** The unstored nodes come first, so that one that is stored meanwhile is found in the index. */
+  *lazyEphemeralPaths(session: SessionId): Iterable<Uint8Array> {
+    const unstored = this.#unstored.get(session) ?? new Set()
+    let left = unstored.size
+    for (const node of unstored) {
+      if (left-- === 0 || this.#unstored.get(session) !== unstored) break
+      yield this.#cache.pathCopy(node)
+    }
+    const range = ownerRange(sessionIdHigh(session), sessionIdLow(session))
+    for (const entry of scanAll(this.#store, range)) yield decodeOwned(entry).path
+  }
+
   /** Undefined unless all of the session's ephemerals are cached, and are numerous enough to be worth a pass over the cache. */
   #cachedEphemerals(session: SessionId): number[] | undefined {
     const cache = this.#cache

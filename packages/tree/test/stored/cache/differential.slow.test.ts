@@ -229,6 +229,10 @@ function indexesOf(tree: Tree): unknown {
     closedOwners: tree.closedOwners,
     owners: new Set(znodes.ephemeralOwners()),
     ephemerals: sessions.map((id) => znodes.ephemeralPaths(id).map(textOf).toSorted()),
+    lazyEphemerals: sessions.map((id) => {
+      const lazy = new Set(Array.from(znodes.lazyEphemeralPaths(id), textOf))
+      return znodes.ephemeralPaths(id).every((path) => lazy.has(textOf(path)))
+    }),
     containers: cleanable('container'),
     ttlNodes: cleanable('ttl'),
   }

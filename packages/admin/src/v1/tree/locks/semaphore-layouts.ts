@@ -20,7 +20,7 @@ import {
 } from './queue-layout.ts'
 
 /** A node with more children is not examined, because ordering them would stall the server. */
-export const queueLengthMax = 20_000
+const queueLengthMax = 20_000
 
 const kazooQueueSuffix = '-__lock__'
 const kazooLease = /^[\da-f]{32}$/
@@ -109,7 +109,7 @@ async function readKazooSemaphore(zk: UserClient, path: string): Promise<Recogni
 
 type Children = readonly string[] | 'missing' | 'unreadable'
 
-async function childrenOf(zk: UserClient, path: string): Promise<Children> {
+export async function childrenOf(zk: UserClient, path: string): Promise<Children> {
   const { state, stat } = await readState(zk, path)
   if (state === 'missing') return 'missing'
   if (stat === null || stat.numChildren > queueLengthMax) return 'unreadable'
