@@ -61,9 +61,13 @@ export type Reply<T> = (error?: Error, result?: T) => void
 export interface WriteOptions {
   readonly truncate: boolean
   /**
-   * A hint that the disk may use to optimise writes. The caller guarantees that the file is new and is not read through this handle, that
-   * only preallocated zeros (preallocation.ts) are overwritten or truncated, and that records are fsynced before more are written. The
-   * caller also accepts extra zeros at the end of the file.
+   * A hint that lets the disk write records directly from their source. The caller guarantees:
+   *
+   * 1. The file is new, is not read through this handle, and may end in extra zeros.
+   * 2. Only `preallocatedZeros` (preallocation.ts) are overwritten or truncated.
+   * 3. Each write of records is fsynced before the next one, and its source does not change until then.
+   * 4. That source comes from `reservePages` (pages.ts), and the records have the same offset in a block there as in the file. The disk may
+   *    overwrite the start of their first block and, if they end within a block, everything after them.
    */
   readonly isSyncedLog?: boolean
 }

@@ -8,12 +8,11 @@
  */
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
+import { blockBytes, growPages } from '../disk/pages.ts'
 import { asError } from '../log-error.ts'
-import { sectorBytes, unsyncedBytesMax } from './log-format.ts'
-import { type Preallocation, preallocationStepMax } from './preallocation.ts'
+import { unsyncedBytesMax } from './log-format.ts'
+import { preallocatedZeros, type Preallocation } from './preallocation.ts'
 import { handOver } from '../disk/steps.ts'
-
-const zeros = new Uint8Array(preallocationStepMax)
 
 export class LogFile {
   readonly path: string
@@ -48,8 +47,18 @@ export class LogFile {
     return this.#position
   }
 
-  /** Writes `bytes[start, end)` after the last record and makes it durable. */
+  /**
+   * Writes `bytes[start, end)` after the last record and makes it durable.
+   * @param bytes from `reservePages`. Any of them may be overwritten.
+   */
   append(bytes: Uint8Array, start: number, end: number, done: Done): void {
+    const offsetInBlock = this.#position % blockBytes
+    if (start % blockBytes !== offsetInBlock) {
+      // The records were laid out for a new file, which could not be created.
+      const movedEnd = offsetInBlock + end - start
+      growPages(bytes, movedEnd)
+      return this.append(bytes.copyWithin(offsetInBlock, start, end), offsetInBlock, movedEnd, done)
+    }
     if (this.#isZeroing() && this.#position + (end - start) > this.#zerosFrom) {
       assertInvariant(this.#afterZeros === undefined, 'one write waits for the zeros', this.path)
       this.#afterZeros = () => this.append(bytes, start, end, done)
@@ -61,8 +70,8 @@ export class LogFile {
       this.path,
     )
     this.#isUnsynced = true
-    // A record is split only between sectors. Otherwise a crash could leave a partly written sector in it, which looks like damage.
-    const stop = Math.min(end, start + unsyncedBytesMax - (this.#position % sectorBytes))
+    // A record is split only between blocks. Otherwise a crash could leave a partly written sector in it, which looks like damage.
+    const stop = Math.min(end, start + unsyncedBytesMax - offsetInBlock)
     this.#lastWriteBytes = stop - start
     // Update the size before the write completes, so that zeros preallocated in the meantime go after it.
     this.#size = Math.max(this.#size, this.#position + stop - start)
@@ -90,7 +99,7 @@ export class LogFile {
       this.#position,
     )
     this.#size += step
-    this.#write(zeros, 0, step, this.#zerosFrom, (error) => {
+    this.#write(preallocatedZeros, 0, step, this.#zerosFrom, (error) => {
       this.#zerosFrom = -1
       this.#canPreallocate = error === undefined
       const next = this.#afterZeros

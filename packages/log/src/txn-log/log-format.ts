@@ -10,7 +10,6 @@
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32, readLong, readUint32, writeInt32 } from '@quorate/protocol/jute/bytes'
 import { adler32 } from '@quorate/protocol/platform/adler32'
-import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 import { txnHeaderLength } from '@quorate/protocol/txn/txn-records'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 
@@ -35,10 +34,17 @@ export const unsyncedBytesMax: number = 8 * 1_048_576
 
 const zxidAt = 12
 
+/**
+ * Headers and frames are encoded here, and then copied. The log's pages are another kind of array to V8, and `writeInt32` would become
+ * slower for all of its callers if it met them.
+ */
+const header = new Uint8Array(logHeaderLength)
+const frameStart = new Uint8Array(frameStartLength)
+
 export function writeLogHeader(bytes: Uint8Array, at: number): void {
-  writeInt32(bytes, at, logMagic)
-  writeInt32(bytes, at + 4, logVersion)
-  bytes.fill(0, at + 8, at + logHeaderLength)
+  writeInt32(header, 0, logMagic)
+  writeInt32(header, 4, logVersion)
+  bytes.set(header, at)
 }
 
 /** The header fields after the magic. They are informational only. */
@@ -59,10 +65,10 @@ export function isLogHeader(bytes: Uint8Array, at: number): boolean {
 /** Writes the record of a txn at `at`. */
 export function writeRecord(bytes: Uint8Array, at: number, txn: Uint8Array): void {
   const start = at + frameStartLength
-  writeInt32(bytes, at, 0)
-  writeInt32(bytes, at + 4, adler32(1, txn, 0, txn.length))
-  writeInt32(bytes, at + 8, txn.length)
-  copyBytes(txn, 0, txn.length, bytes, start)
+  writeInt32(frameStart, 4, adler32(1, txn, 0, txn.length))
+  writeInt32(frameStart, 8, txn.length)
+  bytes.set(frameStart, at)
+  bytes.set(txn, start)
   bytes[start + txn.length] = endMarker
 }
 

@@ -20,6 +20,8 @@ export interface PreallocationOptions {
 /** The bytes that the smallest step adds. Writes of this size or more gain nothing from preallocation. */
 export const preallocationStep: number = 64 * 1_024
 export const preallocationStepMax: number = 6 * preallocationStep
+/** The source of every write of preallocated zeros, by which a disk can recognise them. */
+export const preallocatedZeros: Uint8Array = new Uint8Array(preallocationStepMax)
 const writesPerStep = 16
 
 export class Preallocation {

@@ -14,9 +14,16 @@ import { codeProbe } from '@quorate/protocol/platform/code-probes'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { logName } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
+import { blockBytes, growPages, reservePages } from '../disk/pages.ts'
 import { asError, LogError } from '../log-error.ts'
 import { LogFile } from './log-file.ts'
-import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from './log-format.ts'
+import {
+  frameLength,
+  logHeaderLength,
+  unsyncedBytesMax,
+  writeLogHeader,
+  writeRecord,
+} from './log-format.ts'
 import type { LogPlace, LogPlaces } from './log-places.ts'
 import { Preallocation } from './preallocation.ts'
 
@@ -39,20 +46,23 @@ const txnLogDefaults: TxnLogOptions = {
   isSyncForced: true,
 }
 
-/** Records that go to one file with one write. */
+/** Records that go to one file together. */
 interface Batch {
   readonly firstZxid: Zxid
   /** Whether the batch is to start a new file, which is named after its first zxid. Its bytes then begin with a header. */
   readonly startsFile: boolean
-  bytes: Uint8Array
-  length: number
+  /** The disk writes from these pages. The batch has the same offset in its first block as it will have in the file. */
+  readonly bytes: Uint8Array
+  readonly start: number
+  end: number
   /** Records within a long batch, for the index. */
   places: LogPlace[] | undefined
 }
 
-const batchBytesMin = 64 * 1_024
-/** Larger buffers are not kept for the next batch. */
-const batchBytesKept = 2 * 1_048_576
+/** Only a single record makes a batch longer. */
+const batchBytesMax = 4 * unsyncedBytesMax
+/** Room for the offset in the first block, and for the zeros that the disk may add after the records. */
+const marginBytes = 1_048_576
 const sparesMax = 2
 const placeShift = 18
 
@@ -62,11 +72,13 @@ export class TxnLog {
   readonly #options: TxnLogOptions
   readonly #preallocation: Preallocation
   #file: LogFile | undefined
-  /** The records appended since the last sync began. There are several batches only after a roll. */
+  /** The records appended since the last sync began. There are several batches only after a roll, or when one is full. */
   #pending: Batch[] = []
   /** Reusable buffers of written batches. One buffer fills while another is being fsynced. */
   readonly #spares: Uint8Array[] = []
   #startsFile = true
+  /** Where the last record ends in its batch. */
+  #lastEnd = 0
   #lastZxid: Zxid = -1
   #bytesSinceRoll = 0
   #isSyncing = false
@@ -110,14 +122,16 @@ export class TxnLog {
       throw new LogError('LOG_ORDER', `zxid ${zxid} was appended after ${this.#lastZxid}`)
     }
     this.#lastZxid = zxid
-    const batch = this.#batchFor(zxid)
-    const at = batch.length
-    const end = at + frameLength + txn.length
-    if (end > batch.bytes.length) growBatch(batch, end)
+    const recordBytes = frameLength + txn.length
+    const batch = this.#batchFor(zxid, recordBytes)
+    const at = batch.end
+    const end = at + recordBytes
+    growPages(batch.bytes, end)
     writeRecord(batch.bytes, at, txn)
     if (at >>> placeShift !== end >>> placeShift) (batch.places ??= []).push({ zxid, offset: at })
-    batch.length = end
-    this.#bytesSinceRoll += end - at
+    batch.end = end
+    this.#lastEnd = end
+    this.#bytesSinceRoll += recordBytes
   }
 
   /** Makes all appended records durable with one write and one fsync (more after a roll), then calls `done`. Calls must not overlap. */
@@ -156,20 +170,25 @@ export class TxnLog {
     this.#file = undefined
   }
 
-  #batchFor(zxid: Zxid): Batch {
+  #batchFor(zxid: Zxid, recordBytes: number): Batch {
+    const startsFile = this.#startsFile
     const last = this.#pending.at(-1)
-    if (last !== undefined && !this.#startsFile) return last
-    const bytes = this.#spares.pop() ?? new Uint8Array(batchBytesMin)
+    if (last !== undefined && !startsFile && last.end + recordBytes <= batchBytesMax) return last
+    const spare = recordBytes <= batchBytesMax ? this.#spares.pop() : undefined
+    const bytes = spare ?? reservePages(Math.max(batchBytesMax, recordBytes) + marginBytes)
+    const start = startsFile ? 0 : this.#lastEnd % blockBytes
     const batch: Batch = {
       firstZxid: zxid,
-      startsFile: this.#startsFile,
+      startsFile,
       bytes,
-      length: 0,
+      start,
+      end: start,
       places: undefined,
     }
-    if (this.#startsFile) {
+    if (startsFile) {
+      growPages(bytes, logHeaderLength)
       writeLogHeader(bytes, 0)
-      batch.length = logHeaderLength
+      batch.end = logHeaderLength
       this.#startsFile = false
     }
     this.#pending.push(batch)
@@ -183,15 +202,15 @@ export class TxnLog {
       if (file === undefined) return this.#fail(openError, done)
       const isNewFile = file.position === 0
       assertInvariant(batch.startsFile || !isNewFile, 'a log file begins with a header')
-      const start = batch.startsFile && !isNewFile ? logHeaderLength : 0
+      const start = batch.startsFile && !isNewFile ? logHeaderLength : batch.start
       const offset = Math.max(file.position, logHeaderLength)
-      file.append(batch.bytes, start, batch.length, (error) => {
+      file.append(batch.bytes, start, batch.end, (error) => {
         if (error !== undefined) return this.#fail(error, done)
         this.#options.places?.add(file.path, { zxid: batch.firstZxid, offset })
         for (const place of batch.places ?? [])
           this.#options.places?.add(file.path, {
             ...place,
-            offset: file.position - batch.length + place.offset,
+            offset: file.position - batch.end + place.offset,
           })
         this.#makeNameDurable(isNewFile, (nameError) => {
           if (nameError !== undefined) return this.#fail(nameError, done)
@@ -203,7 +222,9 @@ export class TxnLog {
   }
 
   #keepSpare(bytes: Uint8Array): void {
-    if (bytes.length <= batchBytesKept && this.#spares.length < sparesMax) this.#spares.push(bytes)
+    // A larger buffer is rarely needed again, and would hold its memory.
+    if (bytes.length <= unsyncedBytesMax && this.#spares.length < sparesMax)
+      this.#spares.push(bytes)
   }
 
   #finishSync(done: Done): void {
@@ -271,10 +292,4 @@ export class TxnLog {
     this.#file = undefined
     done(this.#failure)
   }
-}
-
-function growBatch(batch: Batch, length: number): void {
-  const larger = new Uint8Array(Math.max(2 * batch.bytes.length, length))
-  larger.set(batch.bytes.subarray(0, batch.length))
-  batch.bytes = larger
 }

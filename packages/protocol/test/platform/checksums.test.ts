@@ -102,10 +102,12 @@ test('the vector routines compile', () => {
   assert.notEqual(vectorChecksums(), null)
 })
 
+function lengthsFrom(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_, index) => first + index)
+}
+
 test('both checksums are right for every length of remainder and around the ends of blocks', () => {
-  const bytes = fc.sample(fc.uint8Array({ minLength: 34_000, maxLength: 34_000 }), 1)[0]!
-  const lengthsFrom = (first: number, count: number): number[] =>
-    Array.from({ length: count }, (_, index) => first + index)
+  const bytes = fc.sample(fc.uint8Array({ minLength: 34_000, maxLength: 34_000 }), 1)[0]
   const lengths = [lengthsFrom(0, 700), lengthsFrom(16_380, 280), lengthsFrom(33_020, 10)].flat()
   for (const length of lengths)
     for (const margin of [0, 3, 256, 257]) {

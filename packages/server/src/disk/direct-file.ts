@@ -1,32 +1,31 @@
 /**
- * A log file that bypasses the page cache (ADR 19). A write goes into a buffer. A sync is one system call that writes the buffer's blocks
- * to the device and returns when they are durable (O_DIRECT and O_DSYNC).
+ * A log file that bypasses the page cache (ADR 19). A write only notes where its records are. A sync is one system call that writes their
+ * blocks from there to the device, and returns when they are durable (O_DIRECT and O_DSYNC). See `WriteOptions.isSyncedLog`.
  *
- * 1. The last partial block stays in the buffer and is rewritten with the data that follows, as the page cache would do.
+ * 1. The last partial block is kept, and is rewritten with the records that follow, as the page cache would do.
  * 2. The file's length is a whole number of blocks, so it may end in more zeros than were written.
- * 3. Preallocated zeros are only counted, not buffered. They are therefore the only writes allowed while a sync uses the buffer.
+ * 3. Preallocated zeros are only counted, and go to the device after later records. They are the only writes allowed during a sync.
  */
 import { constants, ftruncateSync, openSync, write, writeSync } from 'node:fs'
 import type { DiskFile, Done } from '@quorate/log/disk/disk'
+import { blockBytes, growPages } from '@quorate/log/disk/pages'
 import { handOver } from '@quorate/log/disk/steps'
-import { unsyncedBytesMax } from '@quorate/log/txn-log/log-format'
-import { preallocationStepMax } from '@quorate/log/txn-log/preallocation'
+import { preallocatedZeros } from '@quorate/log/txn-log/preallocation'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
 import { isDiskFull } from './disk-full.ts'
-import type { SyncMode, SyncOptions } from './sync-mode.ts'
+import type { SyncOptions } from './sync-mode.ts'
 import { dataFileMode } from './file-modes.ts'
 
-/** The alignment of offsets, lengths and addresses. If a device needs a larger one, the file falls back to the page cache. */
-const blockBytes = 4_096
-const zeros = Buffer.alloc(preallocationStepMax)
 const durableWrites = constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC
 
-/**
- * The buffer of the last closed file, for the next one. A buffer never shrinks: V8 would discard all optimised code of the thread, and from
- * then on check for a detached buffer at every access to any typed array.
- */
-let spareBuffer: ArrayBuffer | undefined
+/** `source[start, end)` belongs at `position`. Both begin at a block boundary. */
+interface Span {
+  readonly source: Uint8Array
+  readonly start: number
+  readonly end: number
+  readonly position: number
+}
 
 export interface DirectFileOptions extends SyncOptions {
   /** Called for each file that falls back to the page cache. */
@@ -38,11 +37,11 @@ export class DirectFile implements DiskFile {
   readonly #options: DirectFileOptions
   #descriptor: number
   #isDirect = true
-  readonly #buffer: ArrayBuffer
-  /** The end of the file, from a block boundary to the last byte of data. */
-  readonly #tail: Uint8Array
-  #tailPosition = 0
-  #tailLength = 0
+  /** The data of the last partial block. */
+  readonly #lastBlock = new Uint8Array(blockBytes)
+  #unsynced: Span | undefined
+  /** Where the records end. */
+  #dataEnd = 0
   #size = 0
   #sizeOnDisk = 0
   #isSyncing = false
@@ -66,10 +65,6 @@ export class DirectFile implements DiskFile {
     this.#path = path
     this.#options = options
     this.#descriptor = this.#open(durableWrites | constants.O_DIRECT)
-    // A resizable buffer has its own pages, so it is page-aligned. Node has no API to request alignment.
-    this.#buffer = spareBuffer ?? new ArrayBuffer(0, { maxByteLength: 2 * unsyncedBytesMax })
-    this.#tail = new Uint8Array(this.#buffer)
-    spareBuffer = undefined
   }
 
   size(): number {
@@ -82,31 +77,31 @@ export class DirectFile implements DiskFile {
 
   write(source: Uint8Array, start: number, end: number, position: number, done: Done): void {
     this.#assertOpen()
-    const at = position - this.#tailPosition
-    if (at < this.#tailLength)
-      throw new Error(
-        `A write at offset ${position} would overwrite data in the append-only file ${this.#path}.`,
-      )
-    const bytes = source.subarray(start, end)
-    if (!isPreallocation(bytes)) {
-      if (this.#isSyncing)
-        throw new Error(`Data was written to ${this.#path} while its fsync was in flight.`)
-      this.#growBuffer(at + bytes.length)
-      this.#tail.fill(0, this.#tailLength, at).set(bytes, at)
-      this.#tailLength = at + bytes.length
+    if (source !== preallocatedZeros) {
+      const keptBytes = position % blockBytes
+      assertInvariant(this.#unsynced === undefined, 'records follow an fsync', this.#path)
+      assertInvariant(position === this.#dataEnd, 'records are only appended', position)
+      assertInvariant(start % blockBytes === keptBytes, 'records are aligned', start, position)
+      source.set(this.#lastBlock.subarray(0, keptBytes), start - keptBytes)
+      this.#lastBlock.set(source.subarray(end - (end % blockBytes), end))
+      this.#unsynced = { source, start: start - keptBytes, end, position: position - keptBytes }
+      this.#dataEnd += end - start
     }
-    this.#size = Math.max(this.#size, position + bytes.length)
+    this.#size = Math.max(this.#size, position + end - start)
     done()
   }
 
   sync(done: Done): void {
     this.#assertOpen()
+    const span = this.#unsynced
+    if (span === undefined) return done()
     const startedAtMs = performance.now()
     this.#isSyncing = true
     handOver(
-      (written) => this.#writeTail(written),
+      (written) => this.#writeSpan(span, written),
       (error) => {
         this.#isSyncing = false
+        if (error === undefined) this.#unsynced = undefined
         this.#options.onSynced?.(performance.now() - startedAtMs)
         if (this.#closesAfterSync) this.close()
         done(error)
@@ -122,51 +117,58 @@ export class DirectFile implements DiskFile {
     ftruncateSync(this.#descriptor, this.#sizeOnDisk)
   }
 
-  /** Defers the close while a sync on another thread is using the descriptor and the buffer. */
+  /** Defers the close while a sync on another thread is using the descriptor. */
   close(): void {
     this.#closesAfterSync = this.#isSyncing
     if (this.#isSyncing || this.#isClosed) return
     this.#isClosed = true
-    spareBuffer = this.#buffer
     closeDescriptor(this.#descriptor)
   }
 
   #assertOpen(): void {
-    assertInvariant(!this.#isClosed, 'a closed file leaves its buffer to the next one', this.#path)
+    assertInvariant(!this.#isClosed, 'a closed file is not written', this.#path)
   }
 
   /** Retries without the preallocated zeros if the disk is full: the data may still fit in space that was preallocated earlier. */
-  #writeTail(done: Done): void {
-    const dataLength = wholeBlocks(this.#tailLength)
-    const grows = this.#size > this.#sizeOnDisk
-    const length = grows ? wholeBlocks(this.#size - this.#tailPosition) : dataLength
-    this.#writeBlocks(length, (error) => {
-      if (length > dataLength && isDiskFull(error)) this.#writeBlocks(dataLength, done)
-      else done(error)
+  #writeSpan({ source, start, end, position }: Span, done: Done): void {
+    const dataLength = wholeBlocks(end - start)
+    // More records may follow in the source if these end with a block.
+    const addsZeros = this.#size > this.#sizeOnDisk && end % blockBytes !== 0
+    const length = addsZeros ? wholeBlocks(this.#size - position) : dataLength
+    growPages(source, start + length)
+    source.fill(0, end, start + length)
+    this.#writeOut({ source, start, end: start + length, position }, (error) => {
+      if (length === dataLength || !isDiskFull(error)) done(error)
+      else this.#writeOut({ source, start, end: start + dataLength, position }, done)
     })
   }
 
-  #writeBlocks(length: number, done: Done): void {
-    this.#growBuffer(length)
-    this.#tail.fill(0, this.#tailLength, length)
-    this.#writeOut(0, length, (error) => {
-      if (error === undefined) this.#keepLastBlock(length)
-      done(error)
-    })
+  /** Repeats the system call, which may write only some of the blocks. */
+  #writeOut(blocks: Span, done: Done): void {
+    const { source, start, end, position } = blocks
+    const written = (error: Error | null, count: number): void => {
+      if (error !== null) return this.#writeFailed(error, blocks, done)
+      this.#sizeOnDisk = Math.max(this.#sizeOnDisk, position + count)
+      if (start + count === end) done()
+      else this.#writeOut({ source, start: start + count, end, position: position + count }, done)
+    }
+    if (this.#options.chooseSyncMode() === 'threaded')
+      return write(this.#descriptor, source, start, end - start, position, written)
+    let count: number
+    try {
+      count = writeSync(this.#descriptor, source, start, end - start, position)
+    } catch (error) {
+      return written(error as Error, 0)
+    }
+    written(null, count)
   }
 
-  #writeOut(start: number, end: number, done: Done): void {
-    if (start === end) return done()
-    const span = { offset: start, length: end - start, position: this.#tailPosition + start }
-    const mode = this.#options.chooseSyncMode()
-    writeSome({ descriptor: this.#descriptor, bytes: this.#tail, span, mode }, (error, count) => {
-      if (error === null) return this.#writeOut(start + count, end, done)
-      if (!this.#isDirect || !isDirectUnsupported(error)) return done(error)
-      handOver((written) => {
-        this.#fallBackToPageCache()
-        this.#writeOut(start, end, written)
-      }, done)
-    })
+  #writeFailed(error: Error, blocks: Span, done: Done): void {
+    if (!this.#isDirect || !isDirectUnsupported(error)) return done(error)
+    handOver((written) => {
+      this.#fallBackToPageCache()
+      this.#writeOut(blocks, written)
+    }, done)
   }
 
   /** Falls back to the page cache. Writes are still durable when they return. */
@@ -178,43 +180,9 @@ export class DirectFile implements DiskFile {
     this.#options.onDirectRefused?.(this.#path)
   }
 
-  #keepLastBlock(writtenBytes: number): void {
-    this.#sizeOnDisk = Math.max(this.#sizeOnDisk, this.#tailPosition + writtenBytes)
-    const fullBytes = this.#tailLength - (this.#tailLength % blockBytes)
-    this.#tail.copyWithin(0, fullBytes, this.#tailLength)
-    this.#tailPosition += fullBytes
-    this.#tailLength -= fullBytes
-  }
-
-  #growBuffer(length: number): void {
-    if (length > this.#buffer.byteLength) this.#buffer.resize(wholeBlocks(length))
-  }
-
   #open(flags: number): number {
     return withDescriptor(() => openSync(this.#path, flags, dataFileMode))
   }
-}
-
-interface Writing {
-  readonly descriptor: number
-  readonly bytes: Uint8Array
-  readonly span: { readonly offset: number; readonly length: number; readonly position: number }
-  readonly mode: SyncMode
-}
-
-/** Makes one system call, which may write only some of the bytes. */
-function writeSome(
-  { descriptor, bytes, span: { offset, length, position }, mode }: Writing,
-  done: (error: Error | null, count: number) => void,
-): void {
-  if (mode === 'threaded') return write(descriptor, bytes, offset, length, position, done)
-  let count: number
-  try {
-    count = writeSync(descriptor, bytes, offset, length, position)
-  } catch (error) {
-    return done(error as Error, 0)
-  }
-  done(null, count)
 }
 
 /** EINVAL means that direct writes are not supported here, or not with this alignment. */
@@ -224,11 +192,4 @@ function isDirectUnsupported(error: unknown): boolean {
 
 function wholeBlocks(bytes: number): number {
   return Math.ceil(bytes / blockBytes) * blockBytes
-}
-
-/** Whether the bytes are preallocation. A run of zeros longer than one preallocation step is part of a large record. */
-function isPreallocation(bytes: Uint8Array): boolean {
-  return (
-    bytes.length <= zeros.length && zeros.compare(bytes, 0, bytes.length, 0, bytes.length) === 0
-  )
 }

@@ -6,8 +6,13 @@ import { join } from 'node:path'
 import { afterEach, describe, it, mock } from 'node:test'
 import { promisify } from 'node:util'
 import type { DiskFile } from '@quorate/log/disk/disk'
+import { blockBytes, growPages, reservePages } from '@quorate/log/disk/pages'
 import { rethrow } from '@quorate/log/disk/steps'
 import { unsyncedBytesMax } from '@quorate/log/txn-log/log-format'
+import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
+import { preallocatedZeros } from '@quorate/log/txn-log/preallocation'
+import { TxnLog } from '@quorate/log/txn-log/txn-log-writer'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import * as fc from 'fast-check'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
 import type { SyncMode } from '../../src/disk/sync-mode.ts'
@@ -26,6 +31,7 @@ class Log {
   readonly file: DiskFile
   data = Buffer.alloc(0)
   refusedCount = 0
+  readonly #pages = reservePages(2 * unsyncedBytesMax)
 
   constructor(mode: SyncMode) {
     const disk = new NodeDisk({
@@ -37,7 +43,11 @@ class Log {
   }
 
   async append(bytes: Uint8Array): Promise<void> {
-    this.file.write(bytes, 0, bytes.length, this.data.length, rethrow)
+    const start = this.data.length % blockBytes
+    growPages(this.#pages, start + bytes.length)
+    // The log reuses its pages, so they hold other bytes around the records.
+    this.#pages.fill(0xee).set(bytes, start)
+    this.file.write(this.#pages, start, start + bytes.length, this.data.length, rethrow)
     this.data = Buffer.concat([this.data, bytes])
     await promisify(this.file.sync.bind(this.file))()
   }
@@ -66,9 +76,10 @@ for (const mode of ['blocking', 'threaded'] as const)
         for (const { data, zeros, ahead } of taken) {
           const synced = log.append(Buffer.concat([randomBytes(data)], data + (zeros % 3) * zeros))
           const size = log.file.size()
-          log.file.write(new Uint8Array(ahead), 0, ahead, size, rethrow)
+          log.file.write(preallocatedZeros, 0, ahead, size, rethrow)
           await synced
-          assert.ok(log.data.length + log.assertWhole() >= size)
+          const fileBytes = log.data.length + log.assertWhole()
+          assert.ok(fileBytes >= size || log.data.length % blockBytes === 0)
         }
         log.file.truncate(log.data.length)
         assert.ok(log.assertWhole() < 4_096)
@@ -155,30 +166,62 @@ describe('a direct log file on Linux', { skip: process.platform !== 'linux' }, (
   it('skips preallocation when the disk is full', async () => {
     using log = new Log('blocking')
     await log.append(Uint8Array.of(1))
-    log.file.write(new Uint8Array(65_536), 0, 65_536, 1, rethrow)
+    log.file.write(preallocatedZeros, 0, 65_536, 1, rethrow)
     nextWrite(() => assert.fail(failure('ENOSPC')))
     await log.append(Uint8Array.of(2))
     assert.equal(log.assertWhole(), 4_094)
   })
 
-  it('passes its buffer to one later file, which gets none of its data', async () => {
-    const closed = new Log('blocking')
-    await closed.append(randomBytes(3_000))
-    closed.file.close()
-    assert.throws(() => closed.file.sync(rethrow), /closed file/)
-    using first = new Log('blocking')
-    using second = new Log('blocking')
-    for (const log of [first, second, first, second]) await log.append(randomBytes(10))
-    first.assertWhole()
-    second.assertWhole()
+  it('leaves the bytes after records that end with a block, and preallocates later', async () => {
+    using log = new Log('blocking')
+    await log.append(Uint8Array.of(1))
+    log.file.write(preallocatedZeros, 0, 65_536, 1, rethrow)
+    await log.append(randomBytes(blockBytes - 1))
+    assert.equal(log.assertWhole(), 0)
+    await log.append(Uint8Array.of(2))
+    assert.equal(log.assertWhole(), 65_535)
+  })
+
+  it('takes every batch of a log directly: small, split, oversized, and after a failed roll', () => {
+    const folder = temporaryDirectory()
+    const onDirectRefused = mock.fn()
+    const disk = new NodeDisk({
+      chooseSyncMode: () => 'blocking',
+      isLogDirect: true,
+      onDirectRefused,
+    })
+    const log = new TxnLog(disk, folder)
+    const txns: Buffer[] = []
+    const write = (...txnLengths: number[]): void => {
+      for (const length of txnLengths) {
+        const txn = randomBytes(length)
+        txn.writeBigInt64BE(BigInt(txns.push(txn)), 12)
+        txn.writeInt32BE(OpCode.setData, 28)
+        log.append(txns.length, txn)
+      }
+      log.sync(rethrow)
+    }
+    write(100, 5_000)
+    write(100)
+    write(3 * unsyncedBytesMax, unsyncedBytesMax, 100, 4 * unsyncedBytesMax + 1, 100)
+    mock.method(disk, 'list', () => [])
+    mock.method(disk, 'openForWrite', () => assert.fail(failure('ENOENT')))
+    log.roll()
+    write(100, unsyncedBytesMax)
+    log.close(rethrow)
+    const reader = new LogFileReader(disk, join(folder, 'log.1'))
+    for (const txn of txns)
+      assert.ok(reader.next() && txn.equals(reader.bytes.subarray(reader.start, reader.end)))
+    reader.close()
+    assert.equal(onDirectRefused.mock.callCount(), 0)
   })
 
   it('refuses to overwrite data, or to write during an fsync', async () => {
     using log = new Log('threaded')
     const synced = log.append(Uint8Array.of(1, 2))
-    assert.throws(() => log.file.write(Uint8Array.of(3), 0, 1, 2, rethrow), /while its fsync/)
+    assert.throws(() => log.file.write(Uint8Array.of(3), 0, 1, 2, rethrow), /follow an fsync/)
     await synced
-    assert.throws(() => log.file.write(Uint8Array.of(0), 0, 1, 1, rethrow), /append-only/)
+    assert.throws(() => log.file.write(Uint8Array.of(0), 0, 1, 1, rethrow), /only appended/)
     log.assertWhole()
   })
 })
