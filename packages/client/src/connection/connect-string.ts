@@ -60,7 +60,7 @@ export function chrootWarning(text: string): Error | undefined {
 }
 
 /** Host names may use any script. Anything but a letter, digit, dot, dash or underscore is treated as a typo, as in `host;2181`. */
-const serverPattern = /^(?:\[([\da-f:.]+(?:%[\w.-]+)?)\]|([\p{L}\p{M}\p{N}_.-]+))(?::(\d+))?$/iu
+const serverPattern = /^(?:\[([\dA-Fa-f:.]+(?:%[\w.-]+)?)\]|([\p{L}\p{M}\p{N}_.-]+))(?::(\d+))?$/u
 
 /** A host name, an IPv4 address or an IPv6 address in brackets, with or without a port. */
 function parseServer(text: string, server: string): ServerAddress {

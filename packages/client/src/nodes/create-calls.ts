@@ -225,7 +225,7 @@ function protectedPath(path: string, random: Random): { path: string; prefix: st
 }
 
 /** A version 4 UUID, with 122 random bits. */
-function randomUuid(random: Random): string {
+export function randomUuid(random: Random): string {
   return 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (place) => {
     const digit = Math.floor(random.next() * 16)
     return (place === 'x' ? digit : (digit & 3) | 8).toString(16)
