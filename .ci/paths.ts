@@ -108,8 +108,10 @@ const bundles = [
   'packages/cli/bin',
   'scripts/assemble-libraries.ts',
   'scripts/bundle.ts',
+  'scripts/bundle-client.ts',
+  'scripts/bundle-disposal.ts',
   'scripts/bundled-libraries.ts',
-  source('cli', 'commands.ts exports main.ts'),
+  source('cli', 'commands.ts exports launch main.ts'),
 ]
 const tarballs = [
   bundles,

@@ -4,9 +4,11 @@
  */
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { build, type BuildOptions } from 'esbuild'
+import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { assembleLibraries } from './assemble-libraries.ts'
 import { buildConsole } from './build-console.ts'
+import { bundleClient } from './bundle-client.ts'
+import { withDisposalFixed } from './bundle-disposal.ts'
 import { oneCoreChunk, restoreConstants } from './bundle-speed.ts'
 import { externalLibraries, librariesIn, licenseTexts } from './bundled-libraries.ts'
 import { rootDirectory } from './repository.ts'
@@ -18,6 +20,12 @@ const outdir = join(rootDirectory, 'packages/cli/dist/bundle')
 // The compiler is incremental and does not notice a new commit, so every build writes this module.
 const commitModule = `export const buildCommit = ${JSON.stringify(sourceCommit(rootDirectory))}\n`
 writeFileSync(join(rootDirectory, 'packages/server/dist/monitoring/build-commit.js'), commitModule)
+
+const buildCommit: Plugin = {
+  name: 'build-commit',
+  setup: (bundle) =>
+    bundle.onLoad({ filter: /[\\/]build-commit\.ts$/ }, () => ({ contents: commitModule })),
+}
 
 // Names carry hashes: without this, bundles of earlier builds would stay.
 rmSync(outdir, { recursive: true, force: true })
@@ -69,25 +77,19 @@ const { metafile } = await build({
   },
   splitting: true,
   external: [...externalLibraries],
-  plugins: [
-    oneCoreChunk,
-    {
-      name: 'build-commit',
-      setup: (bundle) =>
-        bundle.onLoad({ filter: /[\\/]build-commit\.ts$/ }, () => ({ contents: commitModule })),
-    },
-  ],
+  plugins: [oneCoreChunk, buildCommit],
   metafile: true,
 })
 restoreConstants(metafile)
-const libraries = librariesIn(metafile, backupWorker.metafile)
+const client = await bundleClient(
+  { ...common, external: [...externalLibraries], plugins: [buildCommit] },
+  metafile,
+)
+const libraries = librariesIn(metafile, backupWorker.metafile, client)
 writeFileSync(join(outdir, 'THIRD-PARTY-LICENSES'), licenseTexts(libraries))
 
-// esbuild keeps the error of a `using` block in a `var`, so a loop that catches the error gets it again from every later iteration.
-for (const file of Object.keys(metafile.outputs).filter((name) => name.endsWith('.js'))) {
-  const disposal = /(__callDispose\d*\(\w+, \w+, )(\w+)\)/g
-  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(disposal, '$1[$2, $2 = false][0])'))
-}
+for (const file of Object.keys(metafile.outputs).filter((name) => name.endsWith('.js')))
+  writeFileSync(file, withDisposalFixed(readFileSync(file, 'utf8')))
 
 assembleLibraries()
 

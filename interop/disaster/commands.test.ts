@@ -14,7 +14,11 @@ import { runProgram } from '../../harness/run-program.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 
 const minio = await Minio.start()
-const environment = { ...minio.env, TMPDIR: scratchDirectory('temporary') }
+const environment = {
+  ...minio.env,
+  TMPDIR: scratchDirectory('temporary'),
+  QUORATE_CACHE_DIR: scratchDirectory('cache'),
+}
 const scheduled = `${minio.url}/scheduled`
 const configuration = [
   ...Object.entries(adminSettings).map((it) => it.join('=')),

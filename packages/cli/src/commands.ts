@@ -1,4 +1,4 @@
-/** The commands of `quorate`, in the order of its help. */
+/** The commands of `quorate`, in the order of its help. `bin/quorate` lists the client commands, which start faster. */
 import { type Command, type CommandEntry, defineGroup } from './arguments/command.ts'
 
 type Row = readonly [name: string, summary: string, load: CommandEntry['load']]

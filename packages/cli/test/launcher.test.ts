@@ -23,15 +23,15 @@ mkdirSync(path)
 symlinkSync(process.execPath, join(path, 'node'))
 
 const reporter = `
-  import { readFileSync } from 'node:fs'
-  import { url } from 'node:inspector'
-  import { setTimeout } from 'node:timers/promises'
   process.kill(process.pid, 'SIGUSR1')
-  await setTimeout(100)
-  const { pid, execArgv, argv, env } = process
-  const input = readFileSync(0, 'utf8')
-  console.log(JSON.stringify({ pid, execArgv, args: argv.slice(2), env, input, debuggerUrl: url() }))
-  process.exitCode = 7`
+  setTimeout(() => {
+    const { pid, execArgv, argv, env } = process
+    const input = process.getBuiltinModule('fs').readFileSync(0, 'utf8')
+    const debuggerUrl = process.getBuiltinModule('inspector').url()
+    const isModule = typeof require === 'undefined'
+    console.log(JSON.stringify({ pid, execArgv, args: argv.slice(2), env, input, debuggerUrl, isModule }))
+    process.exitCode = 7
+  }, 100)`
 
 interface Report {
   readonly pid: number
@@ -40,6 +40,8 @@ interface Report {
   readonly env: Readonly<Record<string, string>>
   readonly input: string
   readonly debuggerUrl?: string
+  /** The main bundle is an ES module, and the entry point of the client commands is not. */
+  readonly isModule: boolean
 }
 
 /** @returns a symbolic link to the launcher, such as npm creates */
@@ -54,7 +56,8 @@ function install({
   const manifest = { type: 'module', engines: { node: `>=${oldestNode}` } }
   writeFileSync(join(root, 'package.json'), JSON.stringify(manifest))
   mkdirSync(join(root, 'dist', 'bundle'), { recursive: true })
-  if (isBuilt) writeFileSync(join(root, 'dist', 'bundle', 'main.js'), program)
+  for (const file of isBuilt ? ['main.js', 'client-main.cjs'] : [])
+    writeFileSync(join(root, 'dist', 'bundle', file), program)
   if (hasOptionalPackages)
     symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(root, 'node_modules'))
   symlinkSync(join(root, 'bin', 'quorate'), `${root}.link`)
@@ -98,11 +101,19 @@ describe('the launcher', () => {
     else assert.match(launch(command).stderr, /needs Node 999\.0 or later/)
   })
 
+  it('runs a client command and its help without restarting Node, and ignores SIGUSR1', () => {
+    for (const args of [['get', '/app'], ['help', 'get'], ['--help'], []]) {
+      const { execArgv, isModule, debuggerUrl } = launch(install(), args).report()
+      assert.deepEqual([execArgv, isModule, debuggerUrl], [[], false, undefined])
+    }
+    assert.equal(launch(install(), ['help', 'server']).report().isModule, true)
+  })
+
   it('keeps SIGUSR1 and the inherited descriptors for lock, with either Node', () => {
     const hasPinnedNode = process.platform === 'linux' && process.arch === 'x64'
     for (const oldestNode of hasPinnedNode ? ['22.15', '999.0'] : ['22.15']) {
       const program = `
-        import { writeSync } from 'node:fs'
+        const { writeSync } = require('node:fs')
         const timer = setTimeout(() => {}, 30_000)
         process.on('SIGUSR1', () => {
           writeSync(4, 'signalled')
@@ -152,9 +163,9 @@ describe('the launcher', () => {
   it('runs the command in its own process on Windows', () => {
     const windows = join(scratch, 'windows.cjs')
     writeFileSync(windows, `Object.defineProperty(process, 'platform', { value: 'win32' })`)
-    const { status, report } = launch(process.execPath, ['--require', windows, install(), 'shell'])
+    const { status, report } = launch(process.execPath, ['--require', windows, install(), 'server'])
     assert.equal(status, 7)
-    assert.deepEqual(report().args, ['shell'])
+    assert.deepEqual(report().args, ['server'])
     assert.deepEqual(report().execArgv, ['--require', windows])
     assert.equal(report().debuggerUrl, undefined)
   })

@@ -6,10 +6,10 @@
  * it shares this process's group, and its orphans are recognised by a variable that they have inherited.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
+import { randomUuid } from '@quorate/client/nodes/create-calls'
 import { ScriptError } from '../script-error.ts'
 import { Guard } from './guard.ts'
 import { inheritance } from './inheritance.ts'
@@ -30,7 +30,8 @@ export class Job implements Disposable {
   readonly exited: Promise<number>
   readonly #child: ChildProcess
   readonly #guard: Guard
-  readonly #id = randomUUID()
+  /** The ID need not be secret, and loading `node:crypto` would take 5 ms. */
+  readonly #id = randomUuid({ next: Math.random })
   readonly #isOnTerminal = hasTerminal()
   readonly #sharedSession = this.#isOnTerminal
     ? processTable().find(({ pid }) => pid === process.pid)?.session

@@ -19,7 +19,7 @@ import {
 } from '../script-command.ts'
 import { exitCodesWith, ScriptError } from '../script-error.ts'
 import { Holder, type HolderOptions } from './holder.ts'
-import { closeUnwantedDebugger, controlSignals, onSignals } from './job-signals.ts'
+import { controlSignals, onSignals } from './job-signals.ts'
 import { checkFiringsAcl, checkLockAcl, isMoreOpen } from './lock-path.ts'
 import { firingKey } from './once.ts'
 
@@ -179,7 +179,6 @@ async function hold(
   const { path, id, subject, command, isJson, defaultAcl } = options
   // A reload must not end a standby that is still connecting.
   using _ = onSignals(controlSignals(), () => {})
-  closeUnwantedDebugger()
   const work = async (zk: Client): Promise<number> => {
     if (options.isSessionTimeoutGiven) warnOfShortSessions(zk, options.sessionTimeoutMs, messages)
     if (defaultAcl !== undefined && (await isMoreOpen(zk, path, defaultAcl)))

@@ -1,0 +1,94 @@
+/**
+ * Bundles the client commands a second time, as one script without the server; see docs/adr/0009. Such a command runs for a few
+ * milliseconds, so its time is that of loading. V8 can restore a script's bytecode from a cache, and each module is initialized on demand.
+ */
+import { hash } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { basename, join, posix } from 'node:path'
+import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild'
+import { withDisposalFixed } from './bundle-disposal.ts'
+import { rootDirectory } from './repository.ts'
+
+const source = 'packages/cli/src'
+const file = 'client-commands.cjs'
+
+/** The folders of the commands that `bin/quorate` lists as client commands. */
+const clientFolders = ['access', 'completion', 'scripting', 'shell', 'status', 'traffic']
+
+/** Completion needs the options of every command, and takes those of the other commands from their chunks of the main bundle. */
+function otherCommandsFrom({ outputs }: Metafile): Plugin {
+  const chunkByModule = new Map(
+    Object.entries(outputs).map(([chunk, { entryPoint }]) => [entryPoint, basename(chunk)]),
+  )
+  return {
+    name: 'other-commands',
+    setup(bundle) {
+      bundle.onResolve({ filter: /-command\.ts$/ }, ({ path, importer }) => {
+        if (importer !== join(rootDirectory, source, 'commands.ts')) return undefined
+        if (clientFolders.includes(path.split('/')[1]!)) return undefined
+        return { path: `./${chunkByModule.get(posix.join(source, path))!}`, external: true }
+      })
+    },
+  }
+}
+
+/**
+ * Loads these modules of Node when one of their exports is first used. They take 5 to 20 ms, and a plaintext connection needs none of them.
+ * The proxy is the prototype because esbuild copies only the own properties of a CommonJS module, and keeps its prototype.
+ */
+const builtinsOnDemand: Plugin = {
+  name: 'builtins-on-demand',
+  setup(bundle) {
+    const namespace = 'on-demand'
+    bundle.onResolve({ filter: /^node:(crypto|fs\/promises|tls)$/ }, ({ path }) => ({
+      path,
+      namespace,
+    }))
+    bundle.onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `const get = (_, name) => process.getBuiltinModule('${path}')[name]
+        module.exports = Object.create(new Proxy({}, { get }))`,
+    }))
+  },
+}
+
+/** esbuild leaves other characters in comments and regular expressions. */
+function asAscii(code: string): string {
+  return code.replaceAll(
+    /[\u0080-\uffff]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}
+
+/**
+ * @param options those of the main bundle
+ * @param main describes the main bundle
+ */
+export async function bundleClient(options: BuildOptions, main: Metafile): Promise<Metafile> {
+  const { outputFiles, metafile } = await build({
+    ...options,
+    entryPoints: { [basename(file, '.cjs')]: `${source}/launch/command-line.ts` },
+    outExtension: { '.js': '.cjs' },
+    format: 'iife',
+    globalName: 'bundle',
+    banner: { js: `(function (require, importMeta) {\n'use strict';` },
+    footer: { js: 'return bundle;\n})' },
+    define: { 'import.meta': 'importMeta' },
+    // A script has no module loader, so external modules are loaded with `require`.
+    supported: { 'dynamic-import': false },
+    plugins: [otherCommandsFrom(main), builtinsOnDemand, ...(options.plugins ?? [])],
+    sourcemap: false,
+    metafile: true,
+    write: false,
+  })
+  const code = asAscii(withDisposalFixed(outputFiles[0]!.text))
+  writeFileSync(outputFiles[0]!.path, code)
+  await build({
+    ...options,
+    entryPoints: [`${source}/launch/client-main.ts`],
+    outExtension: { '.js': '.cjs' },
+    format: 'cjs',
+    define: { clientBundle: JSON.stringify({ file, hash: hash('sha256', code).slice(0, 16) }) },
+    sourcemap: false,
+  })
+  return metafile
+}
