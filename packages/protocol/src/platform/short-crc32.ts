@@ -1,6 +1,6 @@
 /** CRC-32 by lookup tables, for a few bytes. Every write needs two, and each takes less time than a call of the vector routine. */
 
-const crcTables: Int32Array = buildCrcTables(4)
+const crcTables: Int32Array = buildCrcTables(8)
 
 /** CRC-32 (IEEE 802.3, reflected), continued from `seed` (0 at the start). */
 export function shortCrc32(seed: number, bytes: Uint8Array, start: number, end: number): number {
@@ -14,15 +14,28 @@ export function shortCrc32(seed: number, bytes: Uint8Array, start: number, end: 
   return ~crc >>> 0
 }
 
-/** Like `shortCrc32`, for the first `end` bytes of a view, a multiple of four. Reads one word at a time. */
-export function crc32OfWords(
-  seed: number,
-  words: DataView,
-  end: number = words.byteLength,
-): number {
-  let crc = ~seed
-  for (let at = 0; at < end; at += 4) crc = crcStep(crc ^ words.getInt32(at, true))
-  return ~crc >>> 0
+/**
+ * Continues a CRC-32 over a big-endian long, which need not be in memory.
+ * @param register the bitwise complement of the CRC so far, and so is the result
+ */
+export function crcAfterLong(register: number, high: number, low: number): number {
+  return bytesCrc(register, high, 4) ^ bytesCrc(0, low, 0)
+}
+
+/** Like {@link crcAfterLong}, for an int. */
+export function crcAfterInt(register: number, value: number): number {
+  return bytesCrc(register, value, 0)
+}
+
+function bytesCrc(register: number, value: number, followingBytes: number): number {
+  const tables = crcTables
+  const at = followingBytes << 8
+  return (
+    tables[at + 768 + ((register ^ (value >>> 24)) & 0xff)]! ^
+    tables[at + 512 + (((register >>> 8) ^ (value >>> 16)) & 0xff)]! ^
+    tables[at + 256 + (((register >>> 16) ^ (value >>> 8)) & 0xff)]! ^
+    tables[at + (((register >>> 24) ^ value) & 0xff)]!
+  )
 }
 
 function crcStep(word: number): number {

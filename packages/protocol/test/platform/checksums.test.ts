@@ -5,7 +5,7 @@ import zlib from 'node:zlib'
 import { digestId } from '../../src/client/digest-auth.ts'
 import { adler32 } from '../../src/platform/adler32.ts'
 import { crc32 } from '../../src/platform/crc32.ts'
-import { crc32OfWords } from '../../src/platform/short-crc32.ts'
+import { crcAfterInt, crcAfterLong } from '../../src/platform/short-crc32.ts'
 import { vectorChecksums } from '../../src/platform/vector-checksums.ts'
 import * as fc from 'fast-check'
 
@@ -37,12 +37,20 @@ test('CRC-32 is zlib’s, whole and continued', () => {
     fc.property(cut, ({ whole, at }) => {
       const expected = zlib.crc32(whole)
       assert.equal(crc32(0, whole, 0, whole.length), expected)
-      const head = whole.length % 4
-      assert.equal(
-        crc32OfWords(crc32(0, whole, 0, head), new DataView(whole.buffer, head)),
-        expected,
-      )
       assert.equal(crc32(crc32(0, whole, 0, at), whole, at, whole.length), expected)
+    }),
+  )
+})
+
+test('CRC-32 continues over a long and an int as over their big-endian bytes', () => {
+  fc.assert(
+    fc.property(fc.integer(), fc.integer(), fc.integer(), fc.integer(), (seed, high, low, int) => {
+      const bytes = Buffer.alloc(12)
+      bytes.writeInt32BE(high, 0)
+      bytes.writeInt32BE(low, 4)
+      bytes.writeInt32BE(int, 8)
+      const register = crcAfterInt(crcAfterLong(~seed, high, low), int)
+      assert.equal(~register >>> 0, zlib.crc32(bytes, seed >>> 0))
     }),
   )
 })

@@ -13,6 +13,7 @@
  * ACLs are looked up by their encoding, as requests and transactions carry them, so a known ACL is never decoded.
  */
 import { type Acl, aclList, openAcl } from '@quorate/protocol/client/acl'
+import { spanEquals } from '@quorate/protocol/jute/bytes'
 import { encode } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
@@ -48,6 +49,9 @@ export class AclTable {
   readonly #unreferenced = new Set<AclEntry>()
   readonly #schemes: ReadonlySet<string>
   readonly #openEntry: AclEntry
+  /** The results of the last lookups. A write looks up its ACL several times, and mostly has that of the previous write. */
+  #lastById: AclEntry
+  #lastByVector: AclEntry | undefined
   #nextId = 1
   #holdCount = 0
 
@@ -55,6 +59,7 @@ export class AclTable {
   constructor(schemes: ReadonlySet<string> = aclSchemes) {
     this.#schemes = schemes
     this.#openEntry = this.#makeEntry(openAclId, openAcl)
+    this.#lastById = this.#openEntry
   }
 
   /** How many lists there are, without the open ACL of id −1. */
@@ -94,10 +99,14 @@ export class AclTable {
 
   /** The id of the ACL encoded in `bytes[start, end)`, if the table has it. */
   findVector(bytes: Uint8Array, start: number, end: number): number | undefined {
-    const entry = this.#entriesByVector.get(pathHash(bytes, start, end), bytes, start, end)
+    let entry = this.#lastByVector
+    if (entry === undefined || !spanEquals(entry.vector, bytes, start, end)) {
+      entry = this.#entriesByVector.get(pathHash(bytes, start, end), bytes, start, end)
+      this.#lastByVector = entry
+    }
     if (entry === undefined) return undefined
     // The caller is about to use the ACL, so make it the newest unreferenced one.
-    if (this.#unreferenced.delete(entry)) this.#unreferenced.add(entry)
+    if (entry.references === 0 && this.#unreferenced.delete(entry)) this.#unreferenced.add(entry)
     return entry.id
   }
 
@@ -202,6 +211,11 @@ export class AclTable {
   }
 
   #entry(id: number): AclEntry {
+    if (id !== this.#lastById.id) this.#lastById = this.#lookUp(id)
+    return this.#lastById
+  }
+
+  #lookUp(id: number): AclEntry {
     const entry = id === openAclId ? this.#openEntry : this.#entriesById.get(id)
     if (entry === undefined) {
       throw new Error(
@@ -238,6 +252,8 @@ export class AclTable {
     assertInvariant(entry.references === 0, 'an ACL that is in use keeps its id', id)
     this.#unreferenced.delete(entry)
     this.#entriesById.delete(id)
+    this.#lastById = this.#openEntry
+    this.#lastByVector = undefined
     const hash = pathHash(vector, 0, vector.length)
     if (this.#entriesByVector.get(hash, vector, 0, vector.length) === entry)
       this.#entriesByVector.delete(hash, vector, 0, vector.length)

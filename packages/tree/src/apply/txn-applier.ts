@@ -264,11 +264,12 @@ export class TxnApplier {
 
   #delete(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
     const { nodes } = this.#state
-    const parent = nodes.findParent(bytes, start, end)
+    const node = nodes.find(bytes, start, end)
+    const isFound = node !== absent && node !== rootNode
+    const parent = isFound ? nodes.int(node, IntField.parent) : nodes.findParent(bytes, start, end)
     if (parent === absent) return
     this.#countDelete(parent, zxid)
-    const node = nodes.find(bytes, start, end)
-    if (node !== absent && node !== rootNode) this.#deleteNode(node, bytes, start, end, zxid)
+    if (isFound) this.#deleteNode(node, bytes, start, end, zxid)
   }
 
   /** Of the fields in a parent's digest, a delete changes only pzxid. */

@@ -7,7 +7,7 @@ import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { statLength } from '@quorate/protocol/client/stat'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
-import { viewSlackBytes } from '../store/view-slack.ts'
+import { WriterView } from '../store/writer-view.ts'
 import { absent, IntField } from '../store/node-store.ts'
 import { bodyBytesMax } from '../outcomes/outcome-buffer.ts'
 import type { TreeState } from '../store/tree-state.ts'
@@ -21,9 +21,7 @@ export class TxnResult implements ApplyObserver {
   body: JuteWriter
   start = 0
   readonly #state: TreeState
-  /** The body's buffer, and a view of it. */
-  #viewed: Uint8Array | undefined
-  #view: DataView | undefined
+  readonly #out = new WriterView()
   #isMulti = false
   #err: number = ErrorCode.Ok
   #isMoved = false
@@ -150,14 +148,9 @@ export class TxnResult implements ApplyObserver {
 
   /** The node is absent only during replay over a fuzzy snapshot, and no client receives that result. */
   #writeStat(node: number): void {
-    const at = this.body.reserve(statLength + viewSlackBytes)
-    this.body.position -= viewSlackBytes
-    const { bytes } = this.body
-    if (bytes !== this.#viewed) {
-      this.#viewed = bytes
-      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-    }
+    const at = this.#out.reserve(this.body, statLength)
+    const { bytes, view } = this.#out
     if (node === absent) bytes.fill(0, at, at + statLength)
-    else this.#state.nodes.setStat(node, this.#view!, at, this.#state.ownerKind(node) === 'session')
+    else this.#state.nodes.setStat(node, view, at, this.#state.ownerKind(node) === 'session')
   }
 }

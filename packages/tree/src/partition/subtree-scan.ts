@@ -8,7 +8,8 @@
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { crc32 } from '@quorate/protocol/platform/crc32'
 import { utf8Encode } from '@quorate/protocol/platform/utf8'
-import { writePersistedStat } from '../snapshot/snapshot-walk.ts'
+import { WriterView } from '../store/writer-view.ts'
+import { persistedStatLength } from '../stored/format/node-record.ts'
 import { DigestSum, formatDigest } from '../store/node-digest.ts'
 import { IntField } from '../store/node-store.ts'
 import type { NodeTracker, TreeState } from '../store/tree-state.ts'
@@ -21,6 +22,7 @@ export class SubtreeScan implements NodeTracker {
   readonly #changed: ((path: string) => void) | undefined
   readonly #sum = new DigestSum()
   readonly #acl: JuteWriter
+  readonly #out = new WriterView()
   /** The nodes that the current transaction changes. The digest excludes them until the transaction has been applied. */
   readonly #changing = new Set<number>()
   #count = 0
@@ -63,15 +65,14 @@ export class SubtreeScan implements NodeTracker {
   writeEntry(node: number, writer: JuteWriter): void {
     const state = this.#state
     const { nodes } = state
-    const pathAt = nodes.pathOffset(node)
-    const dataAt = nodes.dataOffset(node)
-    const dataLength = nodes.int(node, IntField.dataLength)
+    const out = this.#out
+    const dataLength = Math.max(0, nodes.int(node, IntField.dataLength))
     writer.writeBoolean(true)
-    writer.writeSpan(nodes.pathChunk(node), pathAt, pathAt + nodes.int(node, IntField.pathLength))
-    if (dataLength < 0) writer.writeInt(-1)
-    else writer.writeSpan(nodes.dataChunk(node), dataAt, dataAt + dataLength)
+    const pathAt = out.reserve(writer, 8 + nodes.int(node, IntField.pathLength) + dataLength)
+    nodes.setDataField(node, out, nodes.setPathField(node, 0, out, pathAt))
     state.acls.writeVector(writer, nodes.int(node, IntField.aclId))
-    writePersistedStat(nodes, node, writer)
+    const statAt = out.reserve(writer, persistedStatLength)
+    nodes.setPersistedStat(node, out.view, statAt)
     writer.writeBoolean(state.ownerKind(node) === 'session')
   }
 

@@ -32,7 +32,6 @@ import {
   keeperPath,
 } from './reserved-paths.ts'
 import { markedSequence, type PathSpan, SequentialPath } from './sequential-path.ts'
-import type { NodeDigester } from '../store/node-digest.ts'
 import { absent, IntField, LongField } from '../store/node-store.ts'
 import { type Quota, type QuotaUse, wouldExceed } from '../quota/quota.ts'
 import type { QuotaManager } from '../quota/quota-manager.ts'
@@ -177,7 +176,6 @@ export class OpPreparer {
     writer: JuteWriter,
   ): void {
     const { request, parent, path, aclId, cversion } = what
-    const { digester } = this.#state
     this.#changes.edit(parent, context.zxid)
     parent.childCount++
     parent.cversion = cversion
@@ -197,17 +195,30 @@ export class OpPreparer {
         sessionIdOf(context.sessionHigh, context.sessionLow),
         context.zxid,
       )
-    const pathCrc = digester.pathCrc(path.bytes, path.start, path.end)
-    node.contentCrc = this.contentCrc = contentCrcOf(digester, pathCrc, request.data)
+    node.contentCrc = this.#writeContent(path, request, writer)
     this.#changes.commit(node)
     this.#addPendingUse(path, { count: 1, bytes: node.dataLength })
-    writer.writeSpan(path.bytes, path.start, path.end)
-    writer.writeBuffer(request.data)
     this.#state.acls.writeVector(writer, aclId)
     if (request.type === OpCode.create || request.type === OpCode.create2)
       writer.writeBoolean(request.isEphemeral)
     writer.writeInt(parent.cversion)
     if (request.type === OpCode.createTTL) writer.writeLong(request.ttl)
+  }
+
+  /** Writes the path and the data of a create or setData. @returns the CRC over both */
+  #writeContent(
+    { bytes, start, end }: PathSpan,
+    request: WriteRequest,
+    writer: JuteWriter,
+  ): number {
+    const { digester } = this.#state
+    // One view serves both the copy and the checksum.
+    const data = request.readData()
+    writer.writeSpan(bytes, start, end)
+    writer.writeBuffer(data)
+    const pathCrc = digester.pathCrc(bytes, start, end)
+    this.contentCrc = data === null ? pathCrc : digester.contentCrc(pathCrc, data, 0, data.length)
+    return this.contentCrc
   }
 
   /** Checks the flags, then whether TTL nodes are enabled, then the TTL itself. */
@@ -267,18 +278,14 @@ export class OpPreparer {
     if (this.#options.enforceQuota && this.#exceedsQuota(path, growth))
       return ErrorCode.QuotaExceeded
     if (!hasVersionMark && version !== -1 && version !== node.version) return ErrorCode.BadVersion
-    const { digester } = this.#state
     this.#changes.edit(node, context.zxid)
     node.version = hasVersionMark ? version : (node.version + 1) | 0
     node.mzxid = zxid
     node.mtime = context.timeMs
     node.dataLength = request.dataLength
-    const pathCrc = digester.pathCrc(bytes, pathStart, pathEnd)
-    node.contentCrc = this.contentCrc = contentCrcOf(digester, pathCrc, request.data)
+    node.contentCrc = this.#writeContent(path, request, writer)
     this.#changes.commit(node)
     this.#addPendingUse(path, growth)
-    writer.writeSpan(bytes, pathStart, pathEnd)
-    writer.writeBuffer(request.data)
     writer.writeInt(node.version)
     return ErrorCode.Ok
   }
@@ -459,10 +466,6 @@ function setOwner(node: PendingNode, request: WriteRequest, context: RequestCont
     node.ownerHigh = 0
     node.ownerLow = 0
   }
-}
-
-function contentCrcOf(digester: NodeDigester, pathCrc: number, data: Uint8Array | null): number {
-  return data === null ? pathCrc : digester.contentCrc(pathCrc, data, 0, data.length)
 }
 
 /** A loop is faster than creating a view to search. */

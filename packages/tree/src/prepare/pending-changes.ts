@@ -50,7 +50,7 @@ export class PendingChanges {
   #editedBy: Zxid[] = []
   #editsApplied = 0
   #journal: Journal | undefined
-  /** Unedited copies of tree nodes that {@link find} has returned since the last {@link beginRequest}. */
+  /** The copies of tree nodes that {@link find} has returned since the last {@link beginRequest}. Some may have been edited since. */
   readonly #views: PendingNode[] = []
   readonly #spare: PendingNode[] = []
 
@@ -76,7 +76,7 @@ export class PendingChanges {
   /** Recycles the unedited nodes that {@link find} returned for earlier requests. */
   beginRequest(): void {
     for (let view = this.#views.pop(); view !== undefined; view = this.#views.pop())
-      this.#recycle(view)
+      if (view.isView) this.#recycle(view)
   }
 
   /** The node with this path, or undefined if it will not exist. The empty path means the root. */
@@ -91,6 +91,7 @@ export class PendingChanges {
     const view = this.#spare.pop() ?? new PendingNode()
     view.setPath(hash, bytes, start, end)
     view.setFrom(nodes, node)
+    view.isView = true
     this.#views.push(view)
     return view
   }
@@ -283,12 +284,7 @@ export class PendingChanges {
   }
 
   #keep(node: PendingNode): void {
-    // The node is usually among the last ones found, so search from the end.
-    const at = this.#views.lastIndexOf(node)
-    if (at !== -1) {
-      this.#views[at] = this.#views.at(-1)!
-      this.#views.pop()
-    }
+    node.isView = false
     this.#nodes.add(node)
     this.#state.acls.addReference(node.aclId)
   }
@@ -301,6 +297,7 @@ export class PendingChanges {
 
   #recycle(node: PendingNode): void {
     node.changedBy = 0
+    node.isView = false
     node.next = undefined
     if (this.#spare.length < spareMax && node.bytes.length <= sparePathBytesMax)
       this.#spare.push(node)

@@ -12,6 +12,8 @@ export class PendingNode {
   next: PendingNode | undefined
   /** The node's position in the list of all pending nodes. */
   place = 0
+  /** Whether it is an unedited copy of a tree node, which the next request may reuse. */
+  isView = false
   exists = false
   /** The last proposal that changes the node, or 0 if this is only a view of the tree. */
   changedBy: Zxid = 0

@@ -23,8 +23,9 @@ export class WriteRequest {
   isPathNull = false
   pathStart = 0
   pathEnd = 0
-  /** A view that is created once and used for both the checksum and the copy into the transaction. */
-  data: Uint8Array | null = null
+  /** The data follows the path and its own length. Null data has no bytes. */
+  isDataNull = true
+  dataLength = 0
   /** Whether an entry of the ACL has a null scheme or id. */
   hasNullAclEntry = false
   /** The encoded ACL vector, a null one included. */
@@ -57,14 +58,15 @@ export class WriteRequest {
     this.keeperType = isKeeperWrite(type) ? type : 0
     this.type = this.keeperType === 0 ? type : ordinaryTypeOf(type)
     this.bytes = reader.bytes
-    this.data = null
+    this.isDataNull = true
+    this.dataLength = 0
     this.hasVersionMark = false
     const pathLength = reader.skipBuffer()
     this.isPathNull = pathLength < 0
     this.pathEnd = reader.position
     this.pathStart = reader.position - Math.max(0, pathLength)
     if (isCreate(type)) {
-      this.#readData(reader)
+      this.#skipData(reader)
       this.#readAcl(reader)
       this.flags = reader.readInt()
       this.ttl = type === OpCode.createTTL ? readTtl(reader) : 0
@@ -74,7 +76,7 @@ export class WriteRequest {
         this.type = OpCode.createContainer
       return
     }
-    if (type === OpCode.setData) this.#readData(reader)
+    if (type === OpCode.setData) this.#skipData(reader)
     if (type === OpCode.setACL) this.#readAcl(reader)
     this.version = reader.readInt()
     if (type === OpCode.removeRecursive) {
@@ -103,8 +105,10 @@ export class WriteRequest {
     return readInt32(this.bytes, this.aclStart) < 0
   }
 
-  get dataLength(): number {
-    return this.data?.length ?? 0
+  /** A new view of the data. */
+  readData(): Uint8Array | null {
+    const start = this.pathEnd + 4
+    return this.isDataNull ? null : this.bytes.subarray(start, start + this.dataLength)
   }
 
   get isSequential(): boolean {
@@ -154,8 +158,10 @@ export class WriteRequest {
     return entries
   }
 
-  #readData(reader: JuteReader): void {
-    this.data = reader.readBuffer()
+  #skipData(reader: JuteReader): void {
+    const length = reader.skipBuffer()
+    this.isDataNull = length < 0
+    this.dataLength = Math.max(0, length)
   }
 
   #readAcl(reader: JuteReader): void {

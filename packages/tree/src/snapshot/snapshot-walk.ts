@@ -13,11 +13,13 @@ import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { absent, IntField, LongField, type NodeStore, rootNode } from '../store/node-store.ts'
+import { absent, IntField, rootNode } from '../store/node-store.ts'
 import type { OutcomeTable } from '../outcomes/outcome-table.ts'
 import type { OutcomeImage } from '../outcomes/outcome-walk.ts'
 import type { DigestHalves, SnapshotImage } from './snapshot-image.ts'
 import type { ChangeListener, TreeState } from '../store/tree-state.ts'
+import { setLong, WriterView } from '../store/writer-view.ts'
+import { persistedStatLength } from '../stored/format/node-record.ts'
 
 /** The initial size of the buffer for nodes that are serialised early. It suffices for a small or quiet tree, and grows as needed. */
 const aheadBytesMin = 4_096
@@ -25,6 +27,8 @@ const aheadBytesMin = 4_096
 const blockBytes = 2 * 1_048_576
 /** A smaller value has few whole pages. */
 const discardedBytesMin = 16_384
+/** The lengths of a node's path and data, its ACL's id and its stat. */
+const fixedNodeBytes = 16 + persistedStatLength
 
 export class SnapshotWalk implements SnapshotImage, ChangeListener {
   readonly zxid: Zxid
@@ -36,6 +40,7 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
   readonly #ahead: JuteWriter
   /** What has overflowed from `#ahead`, and precedes it. */
   readonly #blocks: Uint8Array[] = []
+  readonly #out = new WriterView()
   /** The node that comes next in pre-order. */
   #cursor: number = rootNode
   #unwrittenCount: number
@@ -92,15 +97,12 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
 
   /** Called by the tree before `node` changes. Not recursive: a client can make a tree deeper than the stack. */
   writeAhead(node: number): void {
+    if (this.#isWritten(node)) return
     const { nodes } = this.#state
     const unwritten: number[] = []
-    for (
-      let at = node;
-      at !== absent && nodes.int(at, IntField.writtenTo) !== this.#number;
-      at = nodes.int(at, IntField.parent)
-    )
+    for (let at = node; at !== absent && !this.#isWritten(at); at = nodes.int(at, IntField.parent))
       unwritten.push(at)
-    for (const at of unwritten.toReversed()) this.#writeOnce(this.#ahead, at)
+    while (unwritten.length > 0) this.#writeOnce(this.#ahead, unwritten.pop()!)
     if (this.#ahead.position < blockBytes) return
     this.#blocks.push(this.#ahead.copy())
     this.#ahead.clear()
@@ -140,40 +142,26 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
 
   #writeOnce(writer: JuteWriter, node: number): void {
     const { nodes } = this.#state
-    if (nodes.int(node, IntField.writtenTo) === this.#number) return
+    if (this.#isWritten(node)) return
     nodes.setInt(node, IntField.writtenTo, this.#number)
     this.#unwrittenCount--
-    if (node === rootNode) writer.writeInt(0)
-    else {
-      const parent = nodes.int(node, IntField.parent)
-      assertInvariant(
-        nodes.int(parent, IntField.writtenTo) === this.#number || !this.#isWalking,
-        'a snapshot contains a node after its parent',
-        node,
-      )
-      const at = nodes.pathOffset(node)
-      writer.writeSpan(nodes.pathChunk(node), at, at + nodes.int(node, IntField.pathLength))
-    }
-    const length = nodes.int(node, IntField.dataLength)
-    if (length < 0) writer.writeInt(-1)
-    else {
-      const at = nodes.dataOffset(node)
-      writer.writeSpan(nodes.dataChunk(node), at, at + length)
-    }
-    writer.writeLong(nodes.int(node, IntField.aclId))
-    writePersistedStat(nodes, node, writer)
+    assertInvariant(
+      node === rootNode || this.#isWritten(nodes.int(node, IntField.parent)) || !this.#isWalking,
+      'a snapshot contains a node after its parent',
+      node,
+    )
+    // The root's path is empty in a snapshot.
+    const skipped = node === rootNode ? 1 : 0
+    const pathLength = nodes.int(node, IntField.pathLength) - skipped
+    const dataLength = Math.max(0, nodes.int(node, IntField.dataLength))
+    const out = this.#out
+    const start = out.reserve(writer, pathLength + dataLength + fixedNodeBytes)
+    const aclAt = nodes.setDataField(node, out, nodes.setPathField(node, skipped, out, start))
+    setLong(out.view, aclAt, nodes.int(node, IntField.aclId))
+    nodes.setPersistedStat(node, out.view, aclAt + 8)
   }
-}
 
-/** Appends the 60 bytes of a StatPersisted. */
-export function writePersistedStat(nodes: NodeStore, node: number, writer: JuteWriter): void {
-  writer.writeLong(nodes.long(node, LongField.czxid))
-  writer.writeLong(nodes.long(node, LongField.mzxid))
-  writer.writeLong(nodes.long(node, LongField.ctime))
-  writer.writeLong(nodes.long(node, LongField.mtime))
-  writer.writeInt(nodes.int(node, IntField.version))
-  writer.writeInt(nodes.int(node, IntField.cversion))
-  writer.writeInt(nodes.int(node, IntField.aversion))
-  writer.writeHalves(nodes.int(node, IntField.ownerHigh), nodes.int(node, IntField.ownerLow))
-  writer.writeLong(nodes.long(node, LongField.pzxid))
+  #isWritten(node: number): boolean {
+    return this.#state.nodes.int(node, IntField.writtenTo) === this.#number
+  }
 }

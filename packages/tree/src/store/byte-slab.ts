@@ -11,10 +11,12 @@
  * The first chunks are short, each twice as long as the previous one, because a process with many trees has mostly small ones. The
  * remaining page numbers of a short chunk stay unused. A block larger than a chunk gets its own chunk, which is dropped when it is freed.
  */
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { TreeError } from '../tree-error.ts'
 import type { Reclamation } from './reclaimer.ts'
 import { extend } from './record-numbers.ts'
+import { type ViewedBytes, viewOf } from './writer-view.ts'
 
 const unitShift = 4
 const unitsPerPageShift = 12
@@ -40,6 +42,8 @@ const largePage = 0xfe
 const chunkBytes = pagesPerChunk * pageBytes
 /** A compaction leaves this much unused, for partly filled pages. */
 const slackBytes = chunkBytes / 4
+/** A longer span is copied faster by `set`, although that needs a new view. */
+const wordCopyBytesMax = 256
 const noFailure = { usedBytes: 0, spareBytes: 0 }
 
 export class ByteSlab {
@@ -47,6 +51,7 @@ export class ByteSlab {
   readonly #chunks: (Uint8Array | undefined)[] = []
   /** The same chunks, viewed as 32-bit numbers. */
   readonly #words: (Int32Array | undefined)[] = []
+  readonly #views: (DataView | undefined)[] = []
   readonly #pages = new PageTable()
   /** For each class the first page that has a free block. */
   readonly #pageWithRoomByClass = new Int32Array(classUnits.length).fill(noPage)
@@ -86,6 +91,19 @@ export class ByteSlab {
 
   offsetOf(ref: number): number {
     return (ref & ((1 << unitsPerChunkShift) - 1)) << unitShift
+  }
+
+  /** Copies `length` bytes of a block, after its first `skipped`, to `target` at `at`. */
+  copy(ref: number, skipped: number, length: number, target: ViewedBytes, at: number): void {
+    const start = this.offsetOf(ref) + skipped
+    if (length < 4 || length > wordCopyBytesMax)
+      return copyBytes(this.chunkOf(ref), start, start + length, target.bytes, at)
+    const source = this.#views[ref >>> unitsPerChunkShift]!
+    const { view } = target
+    // The last word may overlap the one before it.
+    const last = length - 4
+    for (let i = 0; i < last; i += 4) view.setInt32(at + i, source.getInt32(start + i, true), true)
+    view.setInt32(at + last, source.getInt32(start + last, true), true)
   }
 
   /**
@@ -196,6 +214,7 @@ export class ByteSlab {
     const bytes = this.#chunks[chunk]!
     this.#chunks[chunk] = undefined
     this.#words[chunk] = undefined
+    this.#views[chunk] = undefined
     this.#pages.sizeClass.fill(largePage, chunk * pagesPerChunk, (chunk + 1) * pagesPerChunk)
     this.#retiring.delete(chunk)
     return bytes
@@ -272,6 +291,7 @@ export class ByteSlab {
     if (pageCount > pagesPerChunk) {
       this.#chunks[first >>> 6] = undefined
       this.#words[first >>> 6] = undefined
+      this.#views[first >>> 6] = undefined
       return
     }
     if (this.#retiring.has(first >>> 6))
@@ -320,6 +340,7 @@ export class ByteSlab {
     }
     this.#chunks[chunk] = bytes
     this.#words[chunk] = new Int32Array(bytes.buffer, 0, bytes.length >>> 2)
+    this.#views[chunk] = viewOf(bytes)
     this.#pages.growTo((chunk + 1) * pagesPerChunk)
     return chunk
   }

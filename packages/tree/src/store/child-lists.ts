@@ -1,6 +1,7 @@
 /** Lists the children of a node. */
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { absent, IntField, type NodeStore } from './node-store.ts'
+import { WriterView } from './writer-view.ts'
 
 /** How many more names may be indexed. A name counts once more for each 32 bytes. */
 export interface IndexBudget {
@@ -48,14 +49,14 @@ export class LinkedChildLists implements ChildLists {
     const nodes = this.#nodes
     writer.writeInt(nodes.int(node, IntField.childCount))
     const nameAt = nameOffset(nodes.int(node, IntField.pathLength))
+    const out = new WriterView()
     for (
       let child = nodes.int(node, IntField.firstChild);
       child !== absent;
       child = nodes.int(child, IntField.nextSibling)
     ) {
-      const at = nodes.pathOffset(child)
-      const end = at + nodes.int(child, IntField.pathLength)
-      writer.writeSpan(nodes.pathChunk(child), at + nameAt, end)
+      const at = out.reserve(writer, 4 + nodes.int(child, IntField.pathLength) - nameAt)
+      nodes.setPathField(child, nameAt, out, at)
     }
   }
 

@@ -10,9 +10,8 @@
 import type { StatPersisted } from '@quorate/protocol/client/stat'
 import { highHalf, lowHalf } from '@quorate/protocol/jute/bytes'
 import { crc32 } from '@quorate/protocol/platform/crc32'
-import { crc32OfWords } from '@quorate/protocol/platform/short-crc32'
+import { crcAfterInt, crcAfterLong } from '@quorate/protocol/platform/short-crc32'
 import type { DigestHalves } from '../snapshot/snapshot-image.ts'
-import { viewSlackBytes } from './view-slack.ts'
 
 /** The fields of a node that its digest covers. */
 export interface DigestedStat extends Omit<StatPersisted, 'ephemeralOwner'> {
@@ -21,8 +20,6 @@ export interface DigestedStat extends Omit<StatPersisted, 'ephemeralOwner'> {
 }
 
 export class NodeDigester {
-  readonly #stat = new DataView(new ArrayBuffer(60 + viewSlackBytes))
-
   pathCrc(bytes: Uint8Array, start: number, end: number): number {
     return end - start <= 1 ? 0 : crc32(0, bytes, start, end)
   }
@@ -33,24 +30,15 @@ export class NodeDigester {
   }
 
   digest(contentCrc: number, node: DigestedStat): number {
-    const stat = this.#stat
-    setLong(stat, 0, node.czxid)
-    setLong(stat, 8, node.mzxid)
-    setLong(stat, 16, node.pzxid)
-    setLong(stat, 24, node.ctime)
-    setLong(stat, 32, node.mtime)
-    stat.setInt32(40, node.version)
-    stat.setInt32(44, node.cversion)
-    stat.setInt32(48, node.aversion)
-    stat.setInt32(52, node.ownerHigh)
-    stat.setInt32(56, node.ownerLow)
-    return crc32OfWords(contentCrc, stat, 60)
+    let crc = crcAfterLong(~contentCrc, highHalf(node.czxid), lowHalf(node.czxid))
+    crc = crcAfterLong(crc, highHalf(node.mzxid), lowHalf(node.mzxid))
+    crc = crcAfterLong(crc, highHalf(node.pzxid), lowHalf(node.pzxid))
+    crc = crcAfterLong(crc, highHalf(node.ctime), lowHalf(node.ctime))
+    crc = crcAfterLong(crc, highHalf(node.mtime), lowHalf(node.mtime))
+    crc = crcAfterLong(crc, node.version, node.cversion)
+    crc = crcAfterLong(crc, node.aversion, node.ownerHigh)
+    return ~crcAfterInt(crc, node.ownerLow) >>> 0
   }
-}
-
-export function setLong(view: DataView, at: number, value: number): void {
-  view.setInt32(at, highHalf(value))
-  view.setInt32(at + 4, lowHalf(value))
 }
 
 const systemPrefix = Uint8Array.from('/zookeeper/', (letter) => letter.charCodeAt(0))

@@ -14,11 +14,11 @@ import { threadHooks } from '@quorate/protocol/platform/thread-hooks'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ByteSlab } from './byte-slab.ts'
-import { setLong } from './node-digest.ts'
 import { keepPathHash, pathHash } from './path-hash.ts'
 import { PathIndex } from './path-index.ts'
 import { type Reclamation, sliceRecords } from './reclaimer.ts'
 import { extend, pageMask, pageShift, RecordNumbers } from './record-numbers.ts'
+import { setLong, type ViewedBytes } from './writer-view.ts'
 
 /** Fields of 32 bits. */
 export const IntField = {
@@ -241,12 +241,12 @@ export class NodeStore {
 
   /** The chunk that holds the node's data, at {@link dataOffset}. An empty array if the node has no data. */
   dataChunk(node: number): Uint8Array {
-    const ref = this.int(node, IntField.dataRef)
+    const ref = this.dataRef(node)
     return ref === 0 ? noBytes : this.slab.chunkOf(ref)
   }
 
   dataOffset(node: number): number {
-    return this.slab.offsetOf(this.int(node, IntField.dataRef))
+    return this.slab.offsetOf(this.dataRef(node))
   }
 
   /** A copy of the data, or null. */
@@ -255,6 +255,41 @@ export class NodeStore {
     if (length < 0) return null
     const at = this.dataOffset(node)
     return this.dataChunk(node).slice(at, at + length)
+  }
+
+  /** Writes the path, without its first `skipped` bytes, as a string. @returns where it ends */
+  setPathField(node: number, skipped: number, target: ViewedBytes, at: number): number {
+    const length = this.int(node, IntField.pathLength) - skipped
+    target.view.setInt32(at, length)
+    this.slab.copy(this.int(node, IntField.pathRef), skipped, length, target, at + 4)
+    return at + 4 + length
+  }
+
+  /** Writes the data as a buffer, which may be null. @returns where it ends */
+  setDataField(node: number, target: ViewedBytes, at: number): number {
+    const length = this.int(node, IntField.dataLength)
+    target.view.setInt32(at, length)
+    if (length <= 0) return at + 4
+    this.slab.copy(this.dataRef(node), 0, length, target, at + 4)
+    return at + 4 + length
+  }
+
+  /** Writes the 60 bytes of a StatPersisted. */
+  setPersistedStat(node: number, view: DataView, at: number): void {
+    const ints = this.#ints[node >>> pageShift]!
+    const longs = this.#longs[node >>> pageShift]!
+    const i = (node & pageMask) * intCount
+    const l = (node & pageMask) * longCount
+    setLong(view, at, longs[l + LongField.czxid]!)
+    setLong(view, at + 8, longs[l + LongField.mzxid]!)
+    setLong(view, at + 16, longs[l + LongField.ctime]!)
+    setLong(view, at + 24, longs[l + LongField.mtime]!)
+    view.setInt32(at + 32, ints[i + IntField.version]!)
+    view.setInt32(at + 36, ints[i + IntField.cversion]!)
+    view.setInt32(at + 40, ints[i + IntField.aversion]!)
+    view.setInt32(at + 44, ints[i + IntField.ownerHigh]!)
+    view.setInt32(at + 48, ints[i + IntField.ownerLow]!)
+    setLong(view, at + 52, longs[l + LongField.pzxid]!)
   }
 
   /** The nodes below this one, in pre-order. The tree may not change meanwhile. */
@@ -339,6 +374,11 @@ export class NodeStore {
     this.#index.replace(this.int(to, IntField.hash), from, to)
     this.#numbers.free(from)
     return to
+  }
+
+  /** The block of the node's data, for a caller that is about to read it. */
+  protected dataRef(node: number): number {
+    return this.int(node, IntField.dataRef)
   }
 
   /** Makes a record that can be found by its path but is not yet part of the tree. */

@@ -33,6 +33,16 @@ describe('AclTable', () => {
     assert.equal(table.size, 2)
   })
 
+  it('forgets a freed list that was the last one looked up', () => {
+    const table = new AclTable()
+    const id = table.intern(readAcl)
+    const vector = encodedIn(table, id)
+    assert.equal(table.findVector(vector, 0, vector.length), id)
+    table.purgeUnreferenced()
+    assert.equal(table.findVector(vector, 0, vector.length), undefined)
+    assert.throws(() => table.get(id), /is not in the table/)
+  })
+
   it('keeps −1 for the open ACL that nobody asked for', () => {
     const table = new AclTable()
     assert.deepEqual(table.get(openAclId), openAcl)

@@ -1,17 +1,28 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { CreateMode } from '@quorate/protocol/client/create-mode'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
-import { utf8Encode } from '@quorate/protocol/platform/utf8'
+import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
 import { IntField } from '../../src/store/node-store.ts'
-import { sequenceSuffix } from '../../src/prepare/sequential-path.ts'
+import { SequentialPath } from '../../src/prepare/sequential-path.ts'
+import { WriteRequest } from '../../src/prepare/write-request.ts'
 import { decodeTxn, findNode, Leader, nodeStoreOf, picture } from '../tree-fixture.ts'
 import { openList } from '../tree-steps.ts'
+
+function sequenceSuffix(cversion: number): string {
+  const request = new WriteRequest()
+  request.flags = CreateMode.persistentSequential
+  const { bytes, start, end } = new SequentialPath().of(request, cversion)
+  return utf8Decode(bytes, start, end)
+}
 
 test('a sequence number has ten characters at least, the sign among them', () => {
   assert.equal(sequenceSuffix(0), '0000000000')
   assert.equal(sequenceSuffix(2_147_483_647), '2147483647')
   assert.equal(sequenceSuffix(-1), '-000000001')
+  assert.equal(sequenceSuffix(-999_999_999), '-999999999')
+  assert.equal(sequenceSuffix(-1_000_000_000), '-1000000000')
   assert.equal(sequenceSuffix(-2_147_483_648), '-2147483648')
 })
 

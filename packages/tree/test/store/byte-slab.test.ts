@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { ByteSlab } from '../../src/store/byte-slab.ts'
+import { viewOf } from '../../src/store/writer-view.ts'
 
 const page = 65_536
 const chunk = 64 * page
@@ -163,5 +164,26 @@ test('compaction drops sparse chunks and keeps every block, while blocks come an
       for (const block of blocks) assert.ok(isIntact(slab, block))
     }),
     { numRuns: 2 },
+  )
+})
+
+test('a part of a block is copied exactly, and the bytes around its target stay', () => {
+  fc.assert(
+    fc.property(
+      fc.uint8Array({ minLength: 1, maxLength: 400, size: 'max' }),
+      fc.nat(),
+      (content, cut) => {
+        const slab = new ByteSlab()
+        const ref = slab.allocate(content.length)
+        slab.chunkOf(ref).set(content, slab.offsetOf(ref))
+        const skipped = cut % content.length
+        const length = content.length - skipped
+        const bytes = new Uint8Array(length + 6).fill(0xff)
+        const expected = bytes.slice()
+        expected.set(content.subarray(skipped), 3)
+        slab.copy(ref, skipped, length, { bytes, view: viewOf(bytes) }, 3)
+        assert.deepEqual(bytes, expected)
+      },
+    ),
   )
 })

@@ -179,14 +179,9 @@ export class NodeCache extends NodeStore {
     )
   }
 
-  override dataChunk(node: number): Uint8Array {
+  protected override dataRef(node: number): number {
     this.#loadData(node)
-    return super.dataChunk(node)
-  }
-
-  override dataOffset(node: number): number {
-    this.#loadData(node)
-    return super.dataOffset(node)
+    return super.dataRef(node)
   }
 
   /** Caches a node from the store. Its path must have no record. */
