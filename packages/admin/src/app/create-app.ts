@@ -100,9 +100,10 @@ async function buildApp(
   closeEndedLogins(app, context)
   app.decorate('authenticator', authenticator)
   app.addHook('onRequest', checkRouteAccess)
-  app.addHook('preHandler', async ({ method, routeOptions, socket }) => {
+  app.addHook('preHandler', ({ method, routeOptions, socket }, _reply, done) => {
     // The body has arrived. A change or a backup may take longer than a connection may be idle.
     if (method !== 'GET' && routeOptions.config.access === 'administrator') socket.setTimeout(0)
+    done()
   })
   app.decorate('unreadReplies', unread)
   app.addHook('onSend', (request, reply, payload, done) => {

@@ -10,13 +10,16 @@ import type { Socket } from 'node:net'
 import type { LogSink } from '@quorate/server/logging/server-log'
 
 const stalledMs = 5_000
+/** One timer checks all readers, because most replies are read at once. */
+const checkMs = 1_000
 const stalledBytesMax = 64 * 1_048_576
 
 type Reader = Pick<Socket, 'destroy' | 'destroyed' | 'once' | 'remoteAddress'>
 
 interface Backlog {
   readonly holds: Set<{ readonly held: number | Uint8Array }>
-  readonly stall: NodeJS.Timeout
+  /** Counted in whole checks, so it is up to `checkMs` too high. */
+  waitedMs: number
 }
 
 export class UnreadReplies {
@@ -27,6 +30,7 @@ export class UnreadReplies {
   readonly #known = new WeakSet<Reader>()
   readonly #holdCountByArray = new Map<Uint8Array, number>()
   #bytes = 0
+  #checks: NodeJS.Timeout | undefined
 
   constructor(bytesMax: () => number, log: LogSink) {
     this.#bytesMax = bytesMax
@@ -73,10 +77,20 @@ export class UnreadReplies {
   #add(reader: Reader): Backlog {
     if (!this.#known.has(reader)) reader.once('close', () => this.#forget(reader))
     this.#known.add(reader)
-    const stall = setInterval(() => this.isCrowded && this.#close(reader), stalledMs).unref()
-    const backlog: Backlog = { holds: new Set(), stall }
+    this.#checks ??= setInterval(() => this.#closeStalled(), checkMs).unref()
+    const backlog: Backlog = { holds: new Set(), waitedMs: 0 }
     this.#backlogsByReader.set(reader, backlog)
     return backlog
+  }
+
+  #closeStalled(): void {
+    for (const [reader, backlog] of this.#backlogsByReader) {
+      backlog.waitedMs += checkMs
+      if (backlog.waitedMs > stalledMs && this.isCrowded) this.#close(reader)
+    }
+    if (this.#backlogsByReader.size > 0) return
+    clearInterval(this.#checks)
+    this.#checks = undefined
   }
 
   #close(reader: Reader): void {
@@ -88,7 +102,6 @@ export class UnreadReplies {
 
   #forget(reader: Reader): void {
     const backlog = this.#backlogsByReader.get(reader)
-    clearInterval(backlog?.stall)
     for (const { held } of backlog?.holds ?? []) this.#count(held, -1)
     this.#backlogsByReader.delete(reader)
   }

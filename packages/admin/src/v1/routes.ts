@@ -1,10 +1,10 @@
 /** The JSON API. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { shownIdentities } from '@quorate/tree/acl/identity'
-import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { registerAccess } from './access/routes.ts'
 import { registerChanges } from './changes/routes.ts'
+import { registerSchemaCompilers } from './compiled-schemas.ts'
 import { registerEnsemble } from './ensemble/routes.ts'
 import { registerServers } from './ensemble/server-routes.ts'
 import { JobQueue } from './jobs/job-queue.ts'
@@ -26,8 +26,7 @@ import { requireUser } from '../access/access.ts'
 import { grantsOf, needsGrants } from '../access/grants.ts'
 
 export async function registerV1(app: AdminApp, context: AdminContext): Promise<void> {
-  app.setValidatorCompiler(validatorCompiler)
-  app.setSerializerCompiler(serializerCompiler)
+  registerSchemaCompilers(app)
   registerJsonBodies(app, context)
   registerOpenApi(app)
   registerIdentity(app, context)

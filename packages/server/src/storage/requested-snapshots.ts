@@ -36,10 +36,18 @@ export class RequestedSnapshots {
 
   /** On a leader, waits for the writes that followers have committed early (ADR 72), but not for long: a follower may be gone. */
   catchUp(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const timer = setTimeout(resolve, catchUpMsMax)
-    this.#driver.enter(() => this.#driver.replica.inspection.catchUp(resolve))
-    return promise.finally(() => clearTimeout(timer))
+    return new Promise((resolve) => {
+      let isReached = false
+      let timer: NodeJS.Timeout | undefined
+      const reached = (): void => {
+        isReached = true
+        clearTimeout(timer)
+        resolve()
+      }
+      this.#driver.enter(() => this.#driver.replica.inspection.catchUp(reached))
+      // Every HTTP request passes here, and nearly none has to wait.
+      if (!isReached) timer = setTimeout(resolve, catchUpMsMax)
+    })
   }
 
   /** Why the tree must not be read for a snapshot now. RocksDB opens some files only to read them, and a failed read stops the server. */

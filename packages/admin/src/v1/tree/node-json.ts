@@ -32,11 +32,17 @@ export function valueBytes(value: NodeValue): Uint8Array | null {
 
 export function statJson(stat: Stat): NodeStat {
   return {
-    ...stat,
     czxid: `0x${formatZxid(stat.czxid)}`,
     mzxid: `0x${formatZxid(stat.mzxid)}`,
     pzxid: `0x${formatZxid(stat.pzxid)}`,
+    ctime: stat.ctime,
+    mtime: stat.mtime,
+    version: stat.version,
+    cversion: stat.cversion,
+    aversion: stat.aversion,
     ephemeralOwner: stat.ephemeralOwner === 0n ? null : `0x${stat.ephemeralOwner.toString(16)}`,
+    dataLength: stat.dataLength,
+    numChildren: stat.numChildren,
   }
 }
 

@@ -5,7 +5,7 @@
  * 2. A session that is in use is never closed to make space for another.
  * 3. Streams and their sessions do not count against the limits, so they cannot starve requests. The caller limits their number.
  */
-import { createHmac, randomBytes } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import type { PresentedCredentials } from '../../access/credentials.ts'
 import { treeError } from '../tree/tree-error.ts'
 import type { UserClient } from './user-client.ts'
@@ -34,7 +34,8 @@ interface PooledSession {
   readonly zk: UserClient
   readonly authenticated: Promise<void> | undefined
   readonly countByKind: Record<UseKind, number>
-  idleTimer?: NodeJS.Timeout
+  /** Restarts at the end of each use. */
+  readonly idleTimer: NodeJS.Timeout
 }
 
 /** A reload can make a password the administrator's after a session has logged in with it. */
@@ -44,7 +45,8 @@ export class SessionPool<User extends PoolUser = PresentedCredentials> {
   readonly #newClient: (user: User) => UserClient
   readonly #isRevoked: ((user: User) => boolean) | undefined
   readonly #limits: SessionLimits
-  readonly #secret = randomBytes(32)
+  /** Keeps passwords out of the keys. A key never leaves the pool, so it needs no HMAC, which costs as much as a read. */
+  readonly #salt = randomBytes(16).toString('base64')
   /** The least recently used comes first. */
   readonly #sessionsByKey = new Map<string, PooledSession>()
   #isClosed = false
@@ -71,8 +73,7 @@ export class SessionPool<User extends PoolUser = PresentedCredentials> {
       return await job(session.zk)
     } finally {
       session.countByKind[kind]--
-      if (isIdle(session) && this.#sessionsByKey.get(session.key) === session)
-        session.idleTimer = setTimeout(() => void this.#drop(session), this.#limits.idleMs).unref()
+      if (this.#sessionsByKey.get(session.key) === session) session.idleTimer.refresh()
     }
   }
 
@@ -83,17 +84,13 @@ export class SessionPool<User extends PoolUser = PresentedCredentials> {
 
   #acquire(user: User, kind: UseKind): PooledSession {
     if (this.#isClosed) throw treeError('UNAVAILABLE', 'The server is stopping.')
-    const key = createHmac('sha256', this.#secret)
-      .update(
-        JSON.stringify([user.address, user.certificateName, user.digest, user.isAdministrator]),
-      )
-      .digest('base64')
+    const identity = [user.address, user.certificateName, user.digest, user.isAdministrator]
+    const key = hash('sha256', this.#salt + JSON.stringify(identity), 'base64')
     const session = this.#sessionsByKey.get(key) ?? this.#open(key, user)
     const { usesMax } = this.#limits
     if (kind === 'request' && session.countByKind.request >= usesMax)
       throw treeError('BUSY', `This user has ${usesMax} requests in flight. Retry later.`)
     session.countByKind[kind]++
-    clearTimeout(session.idleTimer)
     this.#sessionsByKey.delete(key)
     this.#sessionsByKey.set(key, session)
     return session
@@ -101,7 +98,7 @@ export class SessionPool<User extends PoolUser = PresentedCredentials> {
 
   #open(key: string, user: User): PooledSession {
     const { address, digest } = user
-    const { sessionsMax, sessionsPerAddressMax } = this.#limits
+    const { sessionsMax, sessionsPerAddressMax, idleMs } = this.#limits
     const counted = [...this.#sessionsByKey.values()].filter((one) => one.countByKind.stream === 0)
     const ofAddress = counted.filter((one) => one.address === address)
     this.#makeSpace(ofAddress, sessionsPerAddressMax, `from ${address}`)
@@ -110,7 +107,14 @@ export class SessionPool<User extends PoolUser = PresentedCredentials> {
     this.#makeSpace(open, sessionsMax, 'on this server')
     const zk = this.#newClient(user)
     const authenticated = digest === undefined ? undefined : zk.addAuth('digest', digest)
-    const session = { key, address, zk, authenticated, countByKind: { request: 0, stream: 0 } }
+    const session: PooledSession = {
+      key,
+      address,
+      zk,
+      authenticated,
+      countByKind: { request: 0, stream: 0 },
+      idleTimer: setTimeout(() => isIdle(session) && this.#drop(session), idleMs).unref(),
+    }
     authenticated?.catch(() => this.#drop(session))
     zk.on('state', ({ state }) => {
       // The server disconnects a revoked user, whose client would keep trying to log in.
