@@ -15,7 +15,6 @@ export async function buildConsole(outdir: string): Promise<void> {
     outdir: join(outdir, 'assets'),
     entryNames: '[name]-[hash]',
     bundle: true,
-    splitting: true,
     minify: true,
     format: 'esm',
     target: ['chrome123', 'firefox124', 'safari17.5'],
@@ -28,11 +27,8 @@ export async function buildConsole(outdir: string): Promise<void> {
   let page = readFileSync(join(consoleDirectory, 'static/index.html'), 'utf8')
   for (const { path, contents } of outputFiles) {
     const name = basename(path)
-    const isEntry = name.startsWith('main-')
-    // The style sheet of the entry point includes those of all pages.
-    if (name.endsWith('.css') && !isEntry) continue
     writeFileSync(path, contents)
-    if (isEntry) page = page.replace(`"${name.replace(/-\w+/, '')}"`, `"assets/${name}"`)
+    page = page.replace(`"${name.replace(/-\w+/, '')}"`, `"assets/${name}"`)
   }
   writeFileSync(join(outdir, 'index.html'), page)
   writeFileSync(join(outdir, 'licenses.txt'), licenseTexts(librariesIn(metafile)))
