@@ -8,6 +8,7 @@
  *     from 0x2000_0000   marked xids
  *     from 0x5000_0000   traced calls; see `trace-keys.ts`
  */
+import { tracedXidMin } from './trace-keys.ts'
 
 export const ownSessionXidMin = 0x1000_0000
 export const takenSessionXidMin = 0x1800_0000
@@ -17,6 +18,11 @@ export const takenSessionXidStartCount = 0x0400_0000
 const markedMin = 0x2000_0000
 /** Below the 8 bits of a server ID. A process that has just resumed a session has not counted further. */
 const markedXidBits = 21
+
+/** Whether Quorate's client chose the xid so that no other process in the session uses it. */
+export function isExclusiveXid(xid: number): boolean {
+  return (xid >= ownSessionXidMin && xid < markedMin) || xid >= tracedXidMin
+}
 
 /** The cxid of a request, unlike the one that any other server logs for the same xid. */
 export function markedXid(serverId: number, xid: number): number {

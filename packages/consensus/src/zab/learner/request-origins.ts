@@ -6,6 +6,7 @@
  * 2. A session's client is at the origin that last revalidated it or, if none has, at the first that claimed it. The leader sees all origins
  *    on this connection as one server, so it cannot detect that a session has moved between them.
  */
+import { isExclusiveXid } from '@quorate/protocol/client/xid-ranges'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ForwardedRequest } from '../../engine/terms.ts'
 import { isTakeoverFence } from '../../parts/log/takeover-fence.ts'
@@ -56,6 +57,7 @@ export class RequestOrigins {
   originThatMayAwait({ session, cxid }: ForwardedRequest): RequestOrigin | undefined {
     const location = this.#locationBySession?.get(session)
     if (location?.highestCxid === undefined || isTakeoverFence(cxid)) return undefined
+    if (isExclusiveXid(cxid)) return undefined
     return cxid < 0 || cxid >= location.highestCxid ? location.origin : undefined
   }
 

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ownSessionXidMin } from '@quorate/protocol/client/xid-ranges'
+import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { type RequestOrigin, RequestOrigins } from '../../../src/zab/learner/request-origins.ts'
 import type { LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
 
@@ -14,4 +16,14 @@ test('syncs are answered in request order, and an unsolicited answer has no orig
   origins.syncAsked(observer)
   assert.deepEqual([origins.syncAnswered(), origins.syncAnswered()], ['self', observer])
   assert.equal(origins.syncAnswered(), undefined)
+})
+
+test("a late write of Quorate's client does not disconnect it while it asks for outcomes", () => {
+  const session = 1n as SessionId
+  const request = { session, type: 0, body: new Uint8Array(0), identities: [] }
+  const origins = new RequestOrigins(true)
+  origins.claim(session, 'self')
+  origins.forwarded({ ...request, cxid: -600 }, 'self')
+  assert.equal(origins.originThatMayAwait({ ...request, cxid: 5 }), 'self')
+  assert.equal(origins.originThatMayAwait({ ...request, cxid: ownSessionXidMin + 5 }), undefined)
 })
