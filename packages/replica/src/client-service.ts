@@ -21,6 +21,7 @@ import { Logins } from './access/logins.ts'
 import { dropReport } from './front/front-connection.ts'
 import { FrontEnd } from './front/front-end.ts'
 import type { Frame } from './front/request-view.ts'
+import { offeredWritesMax } from './front/write-offer.ts'
 import { StoredLimits } from './admission/stored-limits.ts'
 import { Auditor } from './audit/auditor.ts'
 import { ChangeRequests } from './change-streams/serving/change-requests.ts'
@@ -322,6 +323,8 @@ export class ClientService
     this.loginDelays.ticked()
     this.authority.ticked()
     this.#unanswered?.trim()
+    const writesMax = offeredWritesMax(this.#options, this.tree.outcomes.hasRoomForBursts)
+    for (const connection of this.connections()) connection.offerWrites(writesMax)
     this.changes?.ticked()
     this.tree.reclaimer.run(this)
     // In a partitioned ensemble, client pings reach only the root group, so other groups cannot detect silent connections.

@@ -54,6 +54,8 @@ export interface ReplicaOptions extends PreparerOptions {
   readonly multiReadBytesMax?: number | undefined
   /** Whether a client may create or resume a session now. If not, its connection is closed without a reply. */
   readonly admitSession: (attempt: SessionAttempt) => boolean
+  /** Whether the other members keep the outcomes of bursts. Any of them may have to answer a client of this server. */
+  readonly membersKeepBursts: () => boolean
   /** Called for each auth packet of the scheme `ensemble`. `skip`: there is no name to compare. */
   readonly ensembleNameChecked?: (outcome: 'success' | 'fail' | 'skip') => void
   /** Default: Apache ZooKeeper's, which anyone can compute from a session's ID. */
@@ -131,6 +133,7 @@ export const replicaDefaults: Omit<ReplicaOptions, 'random'> = {
   requestThrottleMaxRequests: 0,
   throttledOpWaitMs: 0,
   admitSession: () => true,
+  membersKeepBursts: () => true,
   superDigest: undefined,
   isDigestAuthEnabled: true,
   extendedTypesEnabled: true,

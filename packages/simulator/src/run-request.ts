@@ -43,6 +43,7 @@ export interface RunRequest {
   readonly recipeClientCount?: number | undefined
   readonly dataClientCount?: number | undefined
   readonly memberClientCount?: number | undefined
+  readonly burstClientCount?: number | undefined
   readonly streamClientCount?: number | undefined
   readonly floodClientCount?: number | undefined
   readonly tenantClientCount?: number | undefined
@@ -206,6 +207,7 @@ export function argumentsOf(request: RunRequest): readonly string[] {
     ...option('recipe-clients', request.recipeClientCount),
     ...option('data-clients', request.dataClientCount),
     ...option('member-clients', request.memberClientCount),
+    ...option('burst-clients', request.burstClientCount),
     ...option('stream-clients', request.streamClientCount),
     ...option('flood-clients', request.floodClientCount),
     ...option('tenant-clients', request.tenantClientCount),

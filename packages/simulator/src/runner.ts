@@ -26,6 +26,7 @@ export interface RunnerOptions {
   readonly storage?: StorageChoice | undefined
   readonly isJournalOff?: boolean | undefined
   readonly hasKeeperApi?: boolean | undefined
+  readonly hasBurstClients?: boolean | undefined
   readonly hasLogDirectory?: boolean | undefined
   readonly variesServers?: boolean | undefined
   readonly hasBursts?: boolean | undefined
@@ -77,6 +78,7 @@ export class Runner {
       storage,
       isJournalOff,
       hasKeeperApi,
+      hasBurstClients: options.hasBurstClients,
       hasLogDirectory: options.hasLogDirectory,
       variesServers,
       hasBursts,

@@ -195,6 +195,7 @@ class Simulation extends Runner {
       ...options,
       isJournalOff: isJournalOff(options),
       hasKeeperApi: hasKeeperApi(options),
+      hasBurstClients: (options.burstClientCount ?? 0) > 0,
       hasLogDirectory: hasLogDirectory(options),
     })
     const { world, network } = this

@@ -16,6 +16,8 @@ export interface World {
   readonly isJournalOff?: boolean | undefined
   /** Whether the servers accept the writes of ClickHouse Keeper, and clients send them. */
   readonly hasKeeperApi?: boolean | undefined
+  /** Whether some clients make hundreds of writes at once. */
+  readonly hasBurstClients?: boolean | undefined
   /** Whether the servers have a `dataLogDir` other than their `dataDir`. */
   readonly hasLogDirectory?: boolean | undefined
   /** Whether each server draws thresholds and settings of its own. */

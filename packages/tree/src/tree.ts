@@ -281,6 +281,7 @@ export class Tree {
       isOfSession || type === OpCode.partition ? { ...moment, cxid: 0 } : moment,
       this.result,
     )
+    if (type === OpCode.closeSession) this.outcomes.closed(moment)
     this.#state.lastZxid = zxid
     if (end - reader.position === txnDigestLength && type !== OpCode.error)
       this.#checkDigest(zxid, bytes, end)

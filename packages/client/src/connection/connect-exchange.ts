@@ -24,6 +24,7 @@ const ownCapabilities =
   Capability.subtreeDeletes |
   Capability.outcomeProofs |
   Capability.moves |
+  Capability.bursts |
   Capability.partitioned |
   Capability.changes |
   Capability.subtreeHistory |

@@ -9,6 +9,7 @@
  * 4. One request at a time is the probe. When it or a ping is answered, the listener gets its send time.
  * 5. After {@link abandon}, nothing is sent, settled or reported.
  */
+import { windowNotice } from '@quorate/protocol/client/bursts'
 import {
   setWatches2Request,
   type SetWatches2Request,
@@ -28,22 +29,18 @@ import { encode, int } from '@quorate/protocol/jute/codec'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { tracedXidMin, tracedXidStartCount } from '@quorate/protocol/client/trace-keys'
-import {
-  ownSessionXidMin,
-  takenSessionXidMin,
-  takenSessionXidStartCount,
-} from '@quorate/protocol/client/xid-ranges'
 import type { Credential } from '../auth/credential.ts'
 import { Call } from '../calls/call.ts'
 import { RequestCopies } from '../calls/request-copies.ts'
 import type { FrameSink } from './frame-decoder.ts'
 import { PushedPages } from './pushed-pages.ts'
+import { WriteAllowance } from './write-allowance.ts'
+import type { XidSequence } from './xid-sequence.ts'
 import { sync as syncOperation } from '../calls/operations.ts'
 import type { SendWindow } from '../session/send-window.ts'
 import type { WantedWatches } from '../watches/watch-intent.ts'
 import { type WatchExchange, WatchMultiplexer } from '../watches/watch-multiplexer.ts'
-import type { Link, Random, World } from '../world.ts'
+import type { Link, World } from '../world.ts'
 import { errorCodeOf, ZooKeeperError } from '../zookeeper-error.ts'
 
 export interface ConnectionListener {
@@ -75,35 +72,8 @@ export interface ServerAbilities {
 export interface ConnectionLimits {
   readonly requestBytesMax: number
   readonly replyBytesMax: number
-}
-
-/** Generates the xids of a session. Servers look up outcomes by session and xid, so the sequence continues across connections. */
-export class XidSequence {
-  #last: number
-
-  /** @param last the xid before the first one */
-  constructor(last = 0) {
-    this.#last = last
-  }
-
-  /** A sequence that no other process uses in the same session, so that the outcome of its write is not taken for this client's. */
-  static ofClient(isTakingOver: boolean, random: Random): XidSequence {
-    if (!isTakingOver) return new XidSequence(ownSessionXidMin)
-    const offset = Math.floor(random.next() * takenSessionXidStartCount)
-    return new XidSequence(takenSessionXidMin + offset)
-  }
-
-  next(): number {
-    this.#last = this.#last === 0x7fff_ffff ? 1 : this.#last + 1
-    return this.#last
-  }
-
-  /** Servers derive a trace's ID from such an xid, so each client continues at a random one. */
-  nextTraced(random: Random): number {
-    if (this.next() < tracedXidMin)
-      this.#last = tracedXidMin + Math.floor(random.next() * tracedXidStartCount)
-    return this.#last
-  }
+  /** Whether the client may still ask about writes that it sent through another holder of the session. */
+  readonly keepsOutcomes?: boolean
 }
 
 export class Connection implements FrameSink {
@@ -125,10 +95,9 @@ export class Connection implements FrameSink {
   readonly #copies: RequestCopies
   #isFlushDue = false
   #isAbandoned = false
-  /** The server's parameters for remembering write results. Undefined if it remembers none. */
-  readonly #terms: OutcomeTerms | undefined
+  /** Undefined if the server remembers no write results. */
+  readonly #writes: WriteAllowance | undefined
   #lastSentAtMs: number
-  #writesInFlight = 0
   /** The number of unanswered requests that hold later writes back. */
   #holdsInFlight = 0
   #isCallWaiting = false
@@ -162,7 +131,7 @@ export class Connection implements FrameSink {
     this.#window = options.window
     this.#limits = options
     this.#capabilities = options.capabilities
-    this.#terms = options.outcomes
+    this.#writes = options.outcomes && new WriteAllowance(options.outcomes.writesMax, options)
     this.#zxid = options.outcomes?.zxid ?? 0
     this.#listener = listener
     this.#multiplexer = options.isQuorate
@@ -218,13 +187,13 @@ export class Connection implements FrameSink {
 
   /** Whether the server supports outcome queries. */
   get reportsOutcomes(): boolean {
-    return this.#terms !== undefined
+    return this.#writes !== undefined
   }
 
   /** Whether the call may be sent now. */
   canSend(call: Call): boolean {
-    const isAtLimit = this.#terms !== undefined && this.#writesInFlight >= this.#terms.writesMax
-    const isHeld = call.operation.isWrite && (isAtLimit || this.#holdsInFlight > 0)
+    const isHeld =
+      call.operation.isWrite && (this.#writes?.isUsedUp === true || this.#holdsInFlight > 0)
     this.#isCallWaiting = isHeld || !this.#window.admits(call, this.#inFlightByXid)
     return !this.#isCallWaiting
   }
@@ -259,7 +228,7 @@ export class Connection implements FrameSink {
     const { type, capability = 0 } = call.operation
     if (
       this.lacks(capability) ||
-      (type === OpCode.outcomes && this.#terms === undefined) ||
+      (type === OpCode.outcomes && this.#writes === undefined) ||
       (type === OpCode.getNodeType && this.lacks(Capability.nodeTypes))
     ) {
       call.fail('Unimplemented')
@@ -269,8 +238,7 @@ export class Connection implements FrameSink {
       call.operation.isLinearizable === true && !this.lacks(Capability.linearizableReads)
     if (call.operation.isLinearizable && !isExtended) this.#sendSyncBefore(call)
     const start = this.#writer.position
-    const xid =
-      call.tracedXid === undefined ? this.#xids.next() : this.#xids.nextTraced(this.#world.random)
+    const xid = this.#nextXid(call)
     try {
       const length = isExtended
         ? this.#frame(xid, OpCode.linearizableRead, (writer) => {
@@ -302,7 +270,15 @@ export class Connection implements FrameSink {
     call.operation.sent?.(this.pushes, xid)
     if (this.#unflushedXid === noXid) this.#unflushedXid = xid
     if (this.#probeXid === noXid) this.#probeXid = xid
-    if (call.operation.isWrite && this.#terms !== undefined) this.#prepareForLoss(call, xid, start)
+    if (call.operation.isWrite && this.reportsOutcomes) this.#prepareForLoss(call, xid, start)
+  }
+
+  #nextXid({ tracedXid, operation }: Call): number {
+    const xids = this.#xids
+    const xid = tracedXid === undefined ? xids.next() : xids.nextTraced(this.#world.random)
+    const isLogged = operation.isWrite || operation.type === OpCode.closeSession
+    if (!isLogged || this.lacks(Capability.bursts)) return xid
+    return xids.skipTo(this.#writes?.isInBurst === true || this.#limits.keepsOutcomes === true)
   }
 
   #frameCall(xid: number, call: Call): number {
@@ -319,7 +295,7 @@ export class Connection implements FrameSink {
 
   /** Keeps the outcome query and a copy of the serialized request for a resend, because the caller may reuse its buffers. */
   #prepareForLoss(call: Call, xid: number, start: number): void {
-    this.#writesInFlight++
+    this.#writes!.sent(call)
     call.question = { xid, after: this.#zxid }
     if (!call.isCaptured)
       call.keep(this.#copies.copy(this.#writer.bytes, start + headerBytes, this.#writer.position))
@@ -434,6 +410,10 @@ export class Connection implements FrameSink {
       case Xid.move:
         this.#listener.askedToMove(moveNotice.decode(reader))
         return
+      case Xid.window:
+        if (this.#writes !== undefined) this.#writes.writesMax = windowNotice.decode(reader)
+        if (this.#isCallWaiting) this.#refill()
+        return
       case Xid.changes:
         this.pushes.take(reader)?.pushed(reader)
         return
@@ -470,9 +450,9 @@ export class Connection implements FrameSink {
       throw new Error(`the server replied to xid ${xid}, which is not a pending request`)
     this.#inFlightByXid.delete(xid)
     this.#window.answered(call)
+    if (call.question !== undefined) this.#writes!.answered(call)
     call.left()
     if (this.#isCallWaiting) this.#refill()
-    if (call.question !== undefined) this.#writesInFlight--
     if (call.operation.holdsWrites) this.#holdsInFlight--
     return call
   }

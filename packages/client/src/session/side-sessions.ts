@@ -36,7 +36,7 @@ export class SideSessions {
     const { server, seen } = current()
     if (server !== undefined) servers.prefer(server)
     return this.#start(
-      { identity },
+      { identity, keepsOutcomes: identity !== undefined },
       { servers, seen: new SeenZxids(seen) },
       { turnedAway() {}, loginFailed() {} },
     )
@@ -63,7 +63,7 @@ export class SideSessions {
   }
 
   #start(
-    own: Pick<SessionOptions, 'identity' | 'srvName'>,
+    own: Pick<SessionOptions, 'identity' | 'srvName' | 'keepsOutcomes'>,
     from: Pick<SessionStart, 'servers' | 'seen'>,
     listener: Pick<SessionListener, 'turnedAway' | 'loginFailed'>,
   ): Session {

@@ -25,6 +25,7 @@ export type GatewayOptions = FrontOptions &
     | 'keeperApi'
     | 'anySaslUserId'
     | 'holdsConnections'
+    | 'membersKeepBursts'
     | 'sessionPasswords'
     | 'changeLimits'
     | 'allowsAnonymousHistory'

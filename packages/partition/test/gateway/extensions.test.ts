@@ -1,15 +1,17 @@
 /** The rules of outcome queries and recursive deletes that need a removed group, a refused query or a second owner of a session. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Capability, connectResponse } from '@quorate/protocol/client/connect-records'
+import { burstWritesMax, ordinaryWritesMax, windowNotice } from '@quorate/protocol/client/bursts'
+import { Capability, connectResponse, replyHeader } from '@quorate/protocol/client/connect-records'
 import { deleteSubtreeRequest } from '@quorate/protocol/client/large-tree-records'
-import { OpCode } from '@quorate/protocol/client/op-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
 import {
   outcomesRequest,
   type OutcomesRequest,
   outcomesResponse,
   OutcomeState,
 } from '@quorate/protocol/client/outcome-records'
+import { concatBytes } from '@quorate/protocol/jute/bytes'
 import { decode, encode } from '@quorate/protocol/jute/codec'
 import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import type { Outcome } from '../../src/model/commands.ts'
@@ -143,4 +145,19 @@ test('a malformed request of either extension is answered with MarshallingError'
   const [, client] = reconnected()
   for (const type of [OpCode.outcomes, OpCode.deleteSubtree]) client.send(type, Uint8Array.of(1))
   assert.deepEqual(client.take(), ['MarshallingError', 'MarshallingError'])
+})
+
+test("a client is allowed bursts while each of its lanes' groups has room for them", () => {
+  const bed = new GatewayBed()
+  const client = bed.open()
+  bed.greet(client, { capabilities: capabilities | Capability.bursts })
+  bed.accept()
+  assert.equal(decode(connectResponse, client.frames[0]).outcomes?.writesMax, burstWritesMax)
+  for (const writesMax of [ordinaryWritesMax, burstWritesMax]) {
+    const header = encode(replyHeader, { xid: Xid.window, zxid: -1, err: 0 })
+    const notice = concatBytes([header, encode(windowNotice, writesMax)])
+    bed.lane(0).deliver(notice)
+    bed.gateway.ticked()
+    assert.deepEqual(new Uint8Array(client.frames.at(-1)!), notice)
+  }
 })

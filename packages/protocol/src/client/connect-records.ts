@@ -55,6 +55,8 @@ export const Capability = {
   statChecks: 32_768,
   /** OpCode.forgetHistory. */
   forgetting: 65_536,
+  /** The client marks the writes of a burst, so the server may allow it more unanswered writes. See `bursts.ts`. */
+  bursts: 131_072,
 } as const
 
 /**

@@ -83,7 +83,7 @@ export function opName(code: number): OpName | undefined {
   return namesByCode.get(code)
 }
 
-/** Reserved xids. `move` and `changes` are Quorate extensions: see `MoveNotice` and `PushedChangePage`. */
+/** Reserved xids. The last three are Quorate extensions: see `MoveNotice`, `PushedChangePage` and `windowNotice`. */
 export const Xid = {
   notification: -1,
   ping: -2,
@@ -91,4 +91,5 @@ export const Xid = {
   setWatches: -8,
   move: -16,
   changes: -17,
+  window: -18,
 } as const

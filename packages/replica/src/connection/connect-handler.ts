@@ -2,6 +2,7 @@
  * Handles the first frame of a connection, which creates a session or resumes one. The order of the checks follows
  * ZooKeeperServer.processConnectRequest.
  */
+import { ordinaryWritesMax } from '@quorate/protocol/client/bursts'
 import {
   Capability,
   connectRequest,
@@ -12,8 +13,8 @@ import { readInt32 } from '@quorate/protocol/jute/bytes'
 import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { agentIdentity } from '@quorate/tree/acl/identity'
-import { outcomesPerSession } from '@quorate/tree/outcomes/outcome-rings'
 import type { Tree } from '@quorate/tree/tree'
+import { offeredWritesMax } from '../front/write-offer.ts'
 import { unlessMalformed } from '../malformed-record.ts'
 import { authenticateCertificate } from './authentication.ts'
 import type { ClientConnection } from './client-connection.ts'
@@ -43,6 +44,7 @@ const ownCapabilities =
   Capability.subtreeDeletes |
   Capability.outcomeProofs |
   Capability.statChecks |
+  Capability.bursts |
   Capability.moves
 /** The capabilities that are offered without a leader, and to a gateway, which adds those that it implements itself. */
 const basicCapabilities =
@@ -110,7 +112,11 @@ export class ConnectHandler {
     // A gateway answers from the groups' journals, so its root replica tells it whether there is one.
     if (connection.lane !== undefined)
       offered &=
-        basicCapabilities | journalCapabilities | keeperCapabilities | Capability.statChecks
+        basicCapabilities |
+        journalCapabilities |
+        keeperCapabilities |
+        Capability.statChecks |
+        Capability.bursts
     if (request.capabilities !== undefined) connection.capabilities = request.capabilities & offered
     if (isReadOnly && request.readOnly !== true) {
       const reason = 'The server is read-only, and the client does not accept a read-only server'
@@ -168,6 +174,11 @@ export class ConnectHandler {
   ): void {
     const { capabilities } = connection
     const { refusal } = session
+    if (asksOutcomes(connection))
+      connection.writesMax = can(connection, Capability.bursts)
+        ? offeredWritesMax(this.#options, this.#tree.outcomes.hasRoomForBursts)
+        : ordinaryWritesMax
+    const { writesMax } = connection
     connectResponse.encode(connection.beginFrame(), {
       protocolVersion: 0,
       timeOut: session.timeoutMs,
@@ -175,9 +186,7 @@ export class ConnectHandler {
       passwd: session.id === 0n ? new Uint8Array(16) : this.#passwords.issue(session.id),
       readOnly: connection.hasReadOnlyByte ? isReadOnly : undefined,
       ...(capabilities === undefined ? {} : { capabilities }),
-      ...(asksOutcomes(connection)
-        ? { outcomes: { writesMax: outcomesPerSession, zxid: this.#tree.lastZxid } }
-        : {}),
+      ...(asksOutcomes(connection) ? { outcomes: { writesMax, zxid: this.#tree.lastZxid } } : {}),
       ...(can(connection, Capability.refusals) && refusal !== undefined ? { refusal } : {}),
     })
     connection.endFrame()

@@ -7,7 +7,8 @@
  */
 import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
 import { watcherEvent } from '@quorate/protocol/client/client-records'
-import { moveNotice, type MoveNotice } from '@quorate/protocol/client/connect-records'
+import { burstWritesMax, windowNotice } from '@quorate/protocol/client/bursts'
+import { Capability, moveNotice, type MoveNotice } from '@quorate/protocol/client/connect-records'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { Xid } from '@quorate/protocol/client/op-code'
 import { EventType, KeeperState } from '@quorate/protocol/client/watch-event'
@@ -97,6 +98,8 @@ export abstract class FrontConnection implements ConnectionView {
   isPostponed = false
   /** Whether the client is sent only the error codes that ClickHouse knows. */
   isClickHouse = false
+  /** The unanswered writes that the client was last allowed. A gateway assumes this first value for each of its lanes. */
+  writesMax: number = burstWritesMax
   readonly #host: FrontHost
   readonly #thresholds: Thresholds
   readonly #out: JuteWriter
@@ -326,6 +329,16 @@ export abstract class FrontConnection implements ConnectionView {
   /** Asks the client to continue its session on another server. A held connection gets the notice when it resumes. */
   askToMove(notice: MoveNotice): void {
     moveNotice.encode(this.beginReply(Xid.move, -1, ErrorCode.Ok), notice)
+    this.endReply()
+    this.flush()
+  }
+
+  /** Notifies the client if it may now have more or fewer unanswered writes. */
+  offerWrites(writesMax: number): void {
+    if (writesMax === this.writesMax || ((this.capabilities ?? 0) & Capability.bursts) === 0) return
+    if (this.sessionId === 0n || this.isClosed) return
+    this.writesMax = writesMax
+    windowNotice.encode(this.beginReply(Xid.window, -1, ErrorCode.Ok), writesMax)
     this.endReply()
     this.flush()
   }

@@ -7,6 +7,7 @@
  * 3. The result of a reconfiguration is revealed to a client that may read or change the configuration.
  */
 import { Perms } from '@quorate/protocol/client/acl'
+import { burstWritesMax } from '@quorate/protocol/client/bursts'
 import { multiResponse } from '@quorate/protocol/client/multi-records'
 import { createdPathsProof, withoutSequenceNumber } from '@quorate/protocol/client/outcome-records'
 import { slash } from '@quorate/protocol/client/path'
@@ -20,7 +21,7 @@ import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
 
 /** Bounds the work of one query, whose lookups may block on the store. Beyond it, results that need a lookup stay hidden. */
-const lookupsMax = 1_024
+const lookupsMax = burstWritesMax
 /** The last header of a multi's result. No path, Stat or configuration ends like it. */
 const multiEnd = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 1, 0xff, 0xff, 0xff, 0xff)
 

@@ -10,9 +10,10 @@ import {
 } from '@quorate/protocol/client/client-records'
 import { Capability, connectResponse } from '@quorate/protocol/client/connect-records'
 import { CreateMode } from '@quorate/protocol/client/create-mode'
+import { burstWritesMax, ordinaryWritesMax, windowNotice } from '@quorate/protocol/client/bursts'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { multiRequest } from '@quorate/protocol/client/multi-records'
-import { OpCode } from '@quorate/protocol/client/op-code'
+import { OpCode, Xid } from '@quorate/protocol/client/op-code'
 import {
   type OutcomeAnswer,
   type OutcomeQuestion,
@@ -23,7 +24,6 @@ import {
 import { type Codec, decode } from '@quorate/protocol/jute/codec'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
-import { outcomesPerSession } from '@quorate/tree/outcomes/outcome-rings'
 import { outcomeBytesMax } from '@quorate/tree/outcomes/outcome-table'
 import { entriesOf } from '../../../tree/test/outcomes/outcome-entries.ts'
 import {
@@ -32,6 +32,7 @@ import {
   createDefaults,
   noRecord,
   sendCreate,
+  TestReplica,
   type TestClient,
 } from '../replica-fixture.ts'
 import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
@@ -414,7 +415,7 @@ test('a client receives the outcome terms only if it announced the capability', 
   const [frame] = client.takeFrames()
   assert.equal(frame.length, 37 + 8 + 12)
   assert.deepEqual(decode(connectResponse, frame).outcomes, {
-    writesMax: outcomesPerSession,
+    writesMax: ordinaryWritesMax,
     zxid: world.servers[1].tree.lastZxid,
   })
   const plain = world.servers[1].client()
@@ -468,4 +469,32 @@ test('no outcome is looked up for a client that has stopped reading its replies'
   world.settle()
   assert.ok(client.isClosed)
   assert.ok(count < 100, `${count} results were looked up`)
+})
+
+test('a client that marks its bursts is allowed them while the other members keep them', () => {
+  let membersKeepBursts = true
+  const world = new TestReplica({ membersKeepBursts: () => membersKeepBursts })
+  const earlier = world.client()
+  const marking = world.client()
+  assert.equal(earlier.connect({ capabilities }).outcomes?.writesMax, ordinaryWritesMax)
+  const response = marking.connect({ capabilities: capabilities | Capability.bursts })
+  assert.equal(response.outcomes?.writesMax, burstWritesMax)
+  const notices = [true, false, false, true].map((keep) => {
+    membersKeepBursts = keep
+    world.advance(100)
+    return marking.takeReplies().map(({ xid, body }) => [xid, decode(windowNotice, body)])
+  })
+  assert.deepEqual(notices, [
+    [],
+    [[Xid.window, ordinaryWritesMax]],
+    [],
+    [[Xid.window, burstWritesMax]],
+  ])
+  assert.deepEqual(earlier.takeFrames(), [])
+})
+
+test('a server that would refuse the query about a burst allows none', () => {
+  const client = new TestReplica({ juteMaxBuffer: 65_536 }).client()
+  const response = client.connect({ capabilities: capabilities | Capability.bursts })
+  assert.equal(response.outcomes?.writesMax, ordinaryWritesMax)
 })

@@ -44,6 +44,8 @@ export interface FeatureServices {
   readonly forget?: ForgetHandler
   /** Adds the values of the features' metrics. */
   readonly measure?: (into: Measurements) => void
+  /** See `ReplicaOptions.membersKeepBursts`. */
+  readonly membersKeepBursts?: () => boolean
   /** Notifies a member that it lags behind this one. */
   readonly reportLag?: (serverId: number) => void
   /** @param to the ID of the next leader, or undefined for any voter that is caught up */

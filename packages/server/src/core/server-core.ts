@@ -257,6 +257,7 @@ export class ServerCore {
       forget: (client, path) => features.required('forget')(client, path),
       memory: this.pressure,
       admitSession: (attempt) => this.clientPort.admitSession(attempt),
+      membersKeepBursts: () => features.required('membersKeepBursts')(),
       ensembleNameChecked: (outcome) => void this.#meters.counters[`ensemble_auth_${outcome}`]++,
     }
   }

@@ -49,6 +49,8 @@ export abstract class ApplicationProcess implements ClientProcess {
   protected movesAround: boolean
   /** Whether the process is in a synchronous step, which must end before it loses its grants. */
   protected isInStep = false
+  /** If set, the next connection that gets input loses its input for this long, and then breaks. */
+  protected lossMs: number | undefined
   readonly #moveRandom: Prng
   /** The taps of connections that may still be open. */
   #taps: ConnectionTap[] = []
@@ -110,6 +112,11 @@ export abstract class ApplicationProcess implements ClientProcess {
       random,
       observe: (observation) => world.observe(observation),
       isAskedToMove: () => this.movesAround && this.#moveRandom.chance(moveChance),
+      nextLossMs: () => {
+        const { lossMs } = this
+        this.lossMs = undefined
+        return lossMs
+      },
       tapped: (tap) => {
         this.#taps = this.#taps.filter(({ isOver }) => !isOver)
         this.#taps.push(tap)

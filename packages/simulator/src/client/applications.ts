@@ -11,6 +11,7 @@ import { shortLivedRoot } from '../workload/short-lived.ts'
 import { watchedRoot } from '../workload/watchers.ts'
 import type { World } from '../world.ts'
 import type { ApplicationParts } from './application-process.ts'
+import { BurstClient } from './burst-client.ts'
 import type { ClientProcess } from './client-process.ts'
 import { DataClient } from './data-client.ts'
 import { MemberClient } from './member-client.ts'
@@ -25,6 +26,8 @@ export interface ApplicationCounts {
   readonly dataClientCount: number | undefined
   /** Processes that use the membership recipes. */
   readonly memberClientCount: number | undefined
+  /** Processes that make hundreds of writes at once. */
+  readonly burstClientCount?: number | undefined
   /** Processes that read change streams. If a count is given, even 0, the servers retain changes. */
   readonly streamClientCount?: number | undefined
 }
@@ -34,6 +37,7 @@ export const noApplications: Readonly<Record<keyof ApplicationCounts, 0>> = {
   recipeClientCount: 0,
   dataClientCount: 0,
   memberClientCount: 0,
+  burstClientCount: 0,
   streamClientCount: 0,
 }
 
@@ -96,6 +100,13 @@ export function createApplications(
       random: random.fork('member clients'),
       thinkMs: [300, 2_400],
       create: (host, parts) => new MemberClient(host, parts),
+    },
+    {
+      name: 'burst',
+      count: asked.burstClientCount ?? 0,
+      random: random.fork('burst clients'),
+      thinkMs: [2_000, 8_000],
+      create: (host, parts) => new BurstClient(host, parts),
     },
     {
       name: readerName,

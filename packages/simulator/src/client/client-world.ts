@@ -22,6 +22,8 @@ export interface ClientWorldParts {
   tapped(tap: ConnectionTap): void
   /** Decides, after each complete input, whether a move notice follows it. */
   isAskedToMove?(): boolean
+  /** Decides, before each input, whether the link loses all input from then on. @returns the time until it breaks */
+  nextLossMs?(): number | undefined
 }
 
 const noticeBody = concatBytes([
@@ -82,6 +84,7 @@ class TappedLink implements Link {
   readonly #listener: LinkListener
   readonly #turns: PromiseTurns
   #isOver = false
+  #isLosingInput = false
 
   constructor(
     parts: ClientWorldParts,
@@ -129,7 +132,7 @@ class TappedLink implements Link {
   }
 
   #received(bytes: Uint8Array): void {
-    if (this.#isOver) return
+    if (this.#isOver || this.#losesInput()) return
     this.#turns.begin()
     this.#tap.received(bytes, (part) => {
       if (!this.#isOver) this.#listener.received(part)
@@ -137,6 +140,17 @@ class TappedLink implements Link {
     if (!this.#tap.isBetweenFrames || this.#parts.isAskedToMove?.() !== true) return
     this.#parts.host.note('is asked to move')
     this.#listener.received(noticeFrame)
+  }
+
+  #losesInput(): boolean {
+    const lossMs = this.#isLosingInput ? undefined : this.#parts.nextLossMs?.()
+    if (lossMs === undefined) return this.#isLosingInput
+    this.#isLosingInput = true
+    this.#parts.host.after(lossMs * usPerMs, 'timer', 'breaks a connection', () => {
+      if (!this.#isOver) this.#endpoint.close()
+      this.#closed('reset')
+    })
+    return true
   }
 
   #closed(cause: string): void {

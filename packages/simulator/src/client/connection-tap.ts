@@ -5,6 +5,7 @@
  * 1. The tap only reads. The client receives the same bytes after the tap has reported them.
  * 2. A connection belongs to the session from the server's connect response until either side closes it.
  */
+import { windowNotice } from '@quorate/protocol/client/bursts'
 import { watcherEvent } from '@quorate/protocol/client/client-records'
 import {
   connectRequest,
@@ -161,6 +162,10 @@ export class ConnectionTap {
     }
     if (header.xid === Xid.changes) {
       host.note('receives a page of changes')
+      return undefined
+    }
+    if (header.xid === Xid.window) {
+      host.note('may have % unanswered writes', decode(windowNotice, body))
       return undefined
     }
     const request = this.#unanswered.get(header.xid)?.shift()

@@ -60,6 +60,8 @@ export interface PartitionRunOptions extends SimulationOptions {
   readonly groups?: number | 'auto' | undefined
 }
 
+const seedsPerBurstRun = 20
+
 export function simulatePartitions(options: PartitionRunOptions): Promise<SimulationResult> {
   const { seed, realClientCount = 2, livenessBoundMs } = options
   const drawn = drawOptions(options)
@@ -75,6 +77,7 @@ export function simulatePartitions(options: PartitionRunOptions): Promise<Simula
     memberClientCount: options.memberClientCount ?? recipesIf(0),
     recipeClientCount: options.recipeClientCount ?? recipesIf(1),
     dataClientCount: options.dataClientCount ?? recipesIf(2),
+    burstClientCount: options.burstClientCount ?? (seed % seedsPerBurstRun === 7 ? 1 : 0),
     floodClientCount: options.floodClientCount ?? 0,
     tenantClientCount: options.tenantClientCount ?? drawTenantCount(options),
     createCheckers: () => [new Liveness(livenessBoundMs)],

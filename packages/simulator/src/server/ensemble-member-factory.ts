@@ -58,6 +58,7 @@ export function memberOptions(
       containerCheckIntervalMs: settings.containerCheckIntervalMs,
       holdsConnections: settings.holdsConnections,
       changeLimits: settings.streams.limits,
+      membersKeepBursts: () => settings.withdrawsBursts !== true || parts.random() > 0.1,
       random: parts.random,
     },
     zab: {

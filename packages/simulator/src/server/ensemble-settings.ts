@@ -42,6 +42,8 @@ export interface EnsembleSettings {
   /** The servers in `quorate.leaderZone`. Default: it is not set. */
   readonly preferredIds?: readonly number[] | undefined
   readonly keeperApi?: boolean | undefined
+  /** Whether the servers now and then disallow bursts, as they do beside a member of an earlier release. */
+  readonly withdrawsBursts?: boolean | undefined
   readonly streams: StreamSettings
 }
 

@@ -77,6 +77,7 @@ export class Ensemble implements EnsembleOperator {
       ...drawSettings(random, this.consensus),
       streams,
       ...keeper,
+      ...(world.hasBurstClients === true && { withdrawsBursts: true }),
       preferredIds: prefers ? zones.pick([[1], [2], [1, 2], [2, 4]]) : undefined,
       ...options.fixedSettings,
     }

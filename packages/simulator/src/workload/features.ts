@@ -7,6 +7,7 @@ const features = [
   { name: 'member recipes', option: 'memberClientCount', chance: 0.05, count: 3 },
   { name: 'limits', option: 'floodClientCount', chance: 0.25, count: 1 },
   { name: 'grants', option: 'tenantClientCount', chance: 0.25, count: 1 },
+  { name: 'bursts', option: 'burstClientCount', chance: 0.05, count: 1 },
 ] as const
 
 /** The number of clients that use each feature. */

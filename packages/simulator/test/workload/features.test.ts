@@ -8,7 +8,14 @@ function drawnWith(asked: Omit<Parameters<typeof drawFeatures>[0], 'seed'>): rea
 }
 
 test('sixty seeds draw every feature', () => {
-  assert.deepEqual(drawnWith({}), ['data recipes', 'grants', 'limits', 'locks', 'member recipes'])
+  assert.deepEqual(drawnWith({}), [
+    'bursts',
+    'data recipes',
+    'grants',
+    'limits',
+    'locks',
+    'member recipes',
+  ])
 })
 
 test('a count of 0 turns off only its own feature', () => {

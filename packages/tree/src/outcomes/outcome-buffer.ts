@@ -2,10 +2,11 @@
  * Buffers outcomes in order before they move to their sessions' rings. Appending one is cheap, and most outcomes of a busy
  * session are superseded before they have to move.
  */
+import { burstWritesMax, isBurstXid, ordinaryWritesMax } from '@quorate/protocol/client/bursts'
 import { highHalf, lowHalf } from '@quorate/protocol/jute/bytes'
 import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { RequestContext } from '../prepare/request-context.ts'
-import { EntryField, outcomesPerSession } from './outcome-rings.ts'
+import { EntryField } from './outcome-rings.ts'
 import { noSession, type OutcomeSessions } from './outcome-sessions.ts'
 
 /** The 32-bit fields of a buffered outcome: those of an entry, then the session id. Here, `body` is the body's start offset. */
@@ -17,6 +18,9 @@ const bufferedCountMax = 16_384
 export const bodyBytesMax = 1_048_576
 /** The body of a longer result is not kept. */
 const bodyLengthMax = 262_144
+
+/** The places that an ordinary write rules out. */
+const beyondOrdinary = burstWritesMax - ordinaryWritesMax
 
 /** The header of an applied transaction. */
 export type OutcomeMoment = Omit<RequestContext, 'identities'>
@@ -39,7 +43,7 @@ export class OutcomeBuffer {
   /** The buffer that holds the bodies of all outcomes. */
   bodies: Bodies = { bytes: new Uint8Array(0), position: 0 }
   count = 0
-  /** The number of outcomes counted so far for each session. */
+  /** For each session, how many of its {@link burstWritesMax} places the later outcomes take or rule out. */
   #counts = new Uint16Array(0)
 
   get isFull(): boolean {
@@ -80,15 +84,15 @@ export class OutcomeBuffer {
   }
 
   /**
-   * Discards each outcome that has {@link outcomesPerSession} later ones of the same session, because they would replace it. The outcomes of a
-   * session that is not yet in the table are all kept; its ring drops the excess.
+   * Discards each outcome that later ones of the same session would replace. The outcomes of a session that is not yet in the table are
+   * all kept; its ring drops the excess.
    * @param discarded called with each session's newest discarded outcome. All of the session's stored entries are then obsolete.
    */
   discardSuperseded(
     sessions: OutcomeSessions,
     discarded: (session: number, zxid: Zxid) => void,
   ): void {
-    if (this.count <= outcomesPerSession) return
+    if (this.count <= ordinaryWritesMax) return
     const { words } = this
     if (this.#counts.length < sessions.end) this.#counts = new Uint16Array(2 * sessions.end)
     const counts = this.#counts.fill(0, 0, sessions.end)
@@ -96,10 +100,12 @@ export class OutcomeBuffer {
       const session = sessions.find(this.sessionHigh(at), this.sessionLow(at))
       if (session === noSession) continue
       const later = counts[session]!++
-      if (later < outcomesPerSession) continue
-      sessions.forgetCxid(session, words[at + BufferedField.cxid]!)
+      const cxid = words[at + BufferedField.cxid]!
+      if (later <= beyondOrdinary && !isBurstXid(cxid)) counts[session] = beyondOrdinary + 1
+      if (later < burstWritesMax) continue
+      sessions.forgetCxid(session, cxid)
       words[at + BufferedField.cxid] = 0
-      if (later > outcomesPerSession) continue
+      if (later > burstWritesMax) continue
       discarded(
         session,
         makeZxid(words[at + BufferedField.zxidHigh]!, words[at + BufferedField.zxidLow]! >>> 0),

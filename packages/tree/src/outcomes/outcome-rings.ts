@@ -1,9 +1,10 @@
 /**
- * Stores outcomes in one ring of entries per session. A ring of maximum size overwrites its oldest entry, so a write by a busy session
- * allocates no memory and touches no other session.
+ * Stores outcomes in one ring of entries per session. A busy session reuses the place of its oldest entry, so its write allocates no
+ * memory and touches no other session. Only a burst makes a ring larger than {@link ordinaryCapacity}, and the ring shrinks afterwards.
  *
  * Short bodies, such as a Stat or a path, are stored inline. A longer body has its own block.
  */
+import { burstWritesMax, ordinaryWritesMax } from '@quorate/protocol/client/bursts'
 import { highHalf, lowHalf } from '@quorate/protocol/jute/bytes'
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { makeZxid, type Zxid } from '@quorate/protocol/txn/zxid'
@@ -11,14 +12,14 @@ import { ByteSlab } from '../store/byte-slab.ts'
 import { viewSlackBytes } from '../store/view-slack.ts'
 import { type OutcomeSessions, SessionField } from './outcome-sessions.ts'
 
-/** A client can recover the outcome of at most this many unanswered writes per session. */
-export const outcomesPerSession = 256
 export const entryBytes = 96
 /** The encoded size of an entry without its body. */
 export const outcomeHeadBytes = 40
 const entryWords = entryBytes / 4
-/** Rings start with one entry and grow by this factor. */
-const growth = 4
+/** The spare entries take the writes that have burst xids by chance. */
+export const ordinaryCapacity: number = ordinaryWritesMax + 8
+/** The sizes of rings, in entries. */
+const capacities = [1, 4, 16, 64, ordinaryCapacity, 1_024, burstWritesMax]
 
 /** The 32-bit fields of an entry. Up to `seconds`, they are in the order of their encoding. */
 export const EntryField = {
@@ -51,6 +52,8 @@ export interface ByteSpan {
 const isLittleEndian = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1
 
 export class OutcomeRings {
+  /** The sessions whose rings are larger than {@link ordinaryCapacity}. */
+  readonly bursting: Set<number> = new Set()
   readonly #sessions: OutcomeSessions
   readonly #slab = new ByteSlab()
   #count = 0
@@ -83,9 +86,9 @@ export class OutcomeRings {
    */
   add(session: number, source: Int32Array, from: number, bytes: Uint8Array): void {
     const sessions = this.#sessions
-    if (sessions.get(session, SessionField.count) === outcomesPerSession) this.dropOldest(session)
+    if (sessions.get(session, SessionField.count) === burstWritesMax) this.dropOldest(session)
     const index = sessions.get(session, SessionField.count)
-    if (index === sessions.get(session, SessionField.capacity)) this.#grow(session)
+    if (index === sessions.get(session, SessionField.capacity)) this.#resize(session, index + 1)
     sessions.set(session, SessionField.count, index + 1)
     this.#count++
     const words = this.#wordsOf(session)
@@ -131,15 +134,20 @@ export class OutcomeRings {
     this.#count--
   }
 
-  /** Drops all of the session's entries. */
-  clear(session: number): void {
-    while (this.#sessions.get(session, SessionField.count) > 0) this.dropOldest(session)
+  /** Drops all but the session's newest `count` entries, and frees the memory that a burst took for them. */
+  trim(session: number, count: number): void {
+    const sessions = this.#sessions
+    while (sessions.get(session, SessionField.count) > count) this.dropOldest(session)
+    const capacity = sessions.get(session, SessionField.capacity)
+    if (capacity <= ordinaryCapacity) return
+    const needed = Math.max(ordinaryCapacity, sessions.get(session, SessionField.count))
+    if (capacityFor(needed) < capacity) this.#resize(session, needed)
   }
 
   /** Drops all of the session's entries and frees its ring. */
   release(session: number): void {
     const sessions = this.#sessions
-    this.clear(session)
+    this.trim(session, 0)
     const ringBytes = sessions.get(session, SessionField.capacity) * entryBytes
     this.#slab.free(sessions.get(session, SessionField.ring), ringBytes)
   }
@@ -154,6 +162,10 @@ export class OutcomeRings {
       err: words[at + EntryField.err]!,
       seconds: words[at + EntryField.seconds]!,
     }
+  }
+
+  cxid(session: number, index: number): number {
+    return this.#wordsOf(session)[this.#wordOf(session, index) + EntryField.cxid]!
   }
 
   /** The body, valid until the next change. Undefined if it was not kept. */
@@ -227,28 +239,31 @@ export class OutcomeRings {
     return this.#slab.offsetOf(ring) / 4 + inRing * entryWords
   }
 
-  /** Copies a full ring to the start of a larger one. */
-  #grow(session: number): void {
+  /** Copies the session's entries to the start of the smallest ring that holds `needed` entries. */
+  #resize(session: number, needed: number): void {
     const sessions = this.#sessions
     const slab = this.#slab
     const capacity = sessions.get(session, SessionField.capacity)
-    const larger = capacity === 0 ? 1 : capacity * growth
+    const resized = capacityFor(needed)
     const before = sessions.get(session, SessionField.ring)
-    const ring = slab.allocate(larger * entryBytes)
+    const ring = slab.allocate(resized * entryBytes)
     if (capacity > 0) {
       const chunk = slab.chunkOf(before)
       const target = slab.chunkOf(ring)
       const start = slab.offsetOf(before)
-      const end = start + capacity * entryBytes
       const middle = start + sessions.get(session, SessionField.first) * entryBytes
+      const length = sessions.get(session, SessionField.count) * entryBytes
+      const end = Math.min(middle + length, start + capacity * entryBytes)
       const to = slab.offsetOf(ring)
       target.set(chunk.subarray(middle, end), to)
-      target.set(chunk.subarray(start, middle), to + end - middle)
+      target.set(chunk.subarray(start, start + length - (end - middle)), to + end - middle)
       slab.free(before, capacity * entryBytes)
     }
     sessions.set(session, SessionField.ring, ring)
-    sessions.set(session, SessionField.capacity, larger)
+    sessions.set(session, SessionField.capacity, resized)
     sessions.set(session, SessionField.first, 0)
+    if (resized > ordinaryCapacity) this.bursting.add(session)
+    else this.bursting.delete(session)
   }
 
   #store(bytes: Uint8Array, start: number, length: number): number {
@@ -282,6 +297,10 @@ export class OutcomeRings {
     }
     return this.#view
   }
+}
+
+function capacityFor(count: number): number {
+  return capacities.find((capacity) => capacity >= count)!
 }
 
 function viewOf(bytes: Uint8Array): DataView {

@@ -2,11 +2,12 @@
  * The outcomes of each session's latest writes, for clients that lost their connection before the reply arrived.
  *
  * 1. The table depends only on the transactions, so all servers have the same table at the same zxid. A server that started from a snapshot
- *    without a table (from Apache ZooKeeper) has fewer entries.
- * 2. It keeps the last {@link outcomesPerSession} outcomes of each session, open or closed, until {@link outcomeAgeSeconds} after the
- *    session's last write. Above {@link outcomeBytesMax} in total, a writing session is trimmed down to {@link outcomeCountMin} entries. If
- *    that is not enough, the sessions that wrote least recently are dropped.
- * 3. It is complete after the zxid `floor`, so a later write that is missing from the table was never applied.
+ *    without a table (from Apache ZooKeeper) has fewer entries, and so has a release that knows no bursts.
+ * 2. It keeps the last {@link ordinaryWritesMax} outcomes of each session, open or closed, until {@link outcomeAgeSeconds} after the
+ *    session's last write. Writes with burst xids add to those, up to `burstWritesMax`, until the next ordinary write or close.
+ * 3. Above {@link outcomeBytesMax} in total, the longest bursts are trimmed first. Then a writing session is trimmed down to
+ *    {@link outcomeCountMin} entries. If that is not enough, the sessions that wrote least recently are dropped.
+ * 4. It is complete after the zxid `floor`, so a later write that is missing from the table was never applied.
  *
  * New outcomes are buffered. They move to their sessions when the buffer is full, a second has passed, or the table is read, so
  * the buffering is not observable.
@@ -14,7 +15,9 @@
  * Time comes from transaction timestamps, which come from the leaders' wall clocks. Each advance counts as at most a second, and the
  * first one of an epoch is ignored, so a clock change never expires all outcomes at once.
  */
+import { isBurstXid, ordinaryWritesMax } from '@quorate/protocol/client/bursts'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { ownSessionXidMin } from '@quorate/protocol/client/xid-ranges'
 import { highHalf, lowHalf, readInt32, readLong } from '@quorate/protocol/jute/bytes'
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import {
@@ -29,6 +32,8 @@ import { type OutcomeMoment, OutcomeBuffer, type OutcomeResult } from './outcome
 import {
   type ByteSpan,
   entryBytes,
+  EntryField,
+  ordinaryCapacity,
   type OutcomeEntry,
   outcomeHeadBytes,
   OutcomeRings,
@@ -46,6 +51,8 @@ export const outcomeAgeSeconds = 600
 export const outcomeBytesMax: number = 32 * 1_024 * 1_024
 /** The entries that a writing session keeps even when the table is full. */
 const outcomeCountMin = 16
+/** The entries that a full table takes from a burst at a time, so that it searches for the longest one less often. */
+const burstTrimCount = 64
 const stepMsMax = 1_000
 /** A group of a partitioned ensemble refuses a write with this error code or a lower one. No client receives them. */
 const refusalErrMax = -600
@@ -82,6 +89,8 @@ export class OutcomeTable {
   #walkNumber = 0
   /** The sessions that changed since {@link takeChanges}; undefined unless the tree is stored. */
   #changed: Set<SessionId> | undefined
+  /** The entries of the session that was last asked about, until the table changes. A query asks about many writes. */
+  #asked: { readonly session: number; readonly indexesByCxid: Map<number, number[]> } | undefined
   #floor: Zxid = 0
   /** The cxids of the outcomes that were dropped up to this zxid are not known. */
   #loadedAt: Zxid = 0
@@ -104,6 +113,12 @@ export class OutcomeTable {
   get count(): number {
     this.#settle()
     return this.#rings.count
+  }
+
+  /** Whether clients may begin bursts. The other half of the table takes those that begin before the clients learn that it is full. */
+  get hasRoomForBursts(): boolean {
+    this.#settle()
+    return this.#bytes <= outcomeBytesMax / 2
   }
 
   /** Whether outcomes are buffered. If so, the recorded reply bodies must stay in place. */
@@ -174,6 +189,14 @@ export class OutcomeTable {
     this.#dropOld()
   }
 
+  /** Records the end of a session. Only Quorate's client says with its cxid that it needs no outcome of an earlier burst. */
+  closed({ sessionHigh, sessionLow, cxid }: OutcomeMoment): void {
+    if (cxid < ownSessionXidMin || isBurstXid(cxid)) return
+    this.#settle()
+    const session = this.#sessions.find(sessionHigh, sessionLow)
+    if (this.#rings.bursting.has(session)) this.#trim(session, ordinaryWritesMax)
+  }
+
   /**
    * @param after a zxid that the client had seen when it sent the write
    * @param comparesCxids whether a write also counts as never applied if all dropped outcomes had lower cxids. That helps if `after` is
@@ -184,11 +207,10 @@ export class OutcomeTable {
     const rings = this.#rings
     const session = this.#sessions.find(sessionIdHigh(id), sessionIdLow(id))
     if (session === noSession) return this.#absent(this.#floor, after)
-    const count = this.#sessions.get(session, SessionField.count)
-    for (let index = 0; index < count; index++) {
-      const { cxid: found, zxid, err } = rings.entry(session, index)
+    for (const index of this.#indexesByCxid(session).get(cxid) ?? []) {
+      const { zxid, err } = rings.entry(session, index)
       // Releases up to 0.4.0 stored refusals too.
-      if (found !== cxid || zxid <= after || !isOutcome(err)) continue
+      if (zxid <= after || !isOutcome(err)) continue
       const body = rings.body(session, index)
       if (body === undefined) return { type: 'unknown' }
       return { type: 'applied', zxid, err, body: body.bytes.slice(body.start, body.end) }
@@ -241,7 +263,29 @@ export class OutcomeTable {
     if (session !== noSession) this.#rings.write(writer, session)
   }
 
+  get #bytes(): number {
+    return this.#rings.count * entryBytes + this.#rings.bodyBytes
+  }
+
+  #indexesByCxid(session: number): ReadonlyMap<number, readonly number[]> {
+    if (this.#asked?.session === session) return this.#asked.indexesByCxid
+    const indexes = Array.from({ length: this.#countOf(session) }, (_, index) => index)
+    const indexesByCxid = Map.groupBy(indexes, (index) => this.#rings.cxid(session, index))
+    this.#asked = { session, indexesByCxid }
+    return indexesByCxid
+  }
+
+  #countOf(session: number): number {
+    return this.#sessions.get(session, SessionField.count)
+  }
+
+  #trim(session: number, count: number): void {
+    this.#beforeChange(session)
+    this.#rings.trim(session, count)
+  }
+
   #beforeChange(session: number): void {
+    this.#asked = undefined
     this.#walk?.writeAhead(session)
     this.#markChanged(session)
   }
@@ -285,13 +329,14 @@ export class OutcomeTable {
     const { count, words } = buffer
     const { bytes, position } = buffer.bodies
     const rings = this.#rings
-    const bytesAfter = (rings.count + count) * entryBytes + rings.bodyBytes + position
+    const bytesAfter = this.#bytes + count * entryBytes + position
     // If the size limit may be reached, every outcome affects what is evicted, so none can be skipped.
     if (bytesAfter <= outcomeBytesMax) buffer.discardSuperseded(this.#sessions, this.#forgetAll)
     for (let number = 0; number < count; number++) {
       const at = buffer.offsetOf(number)
       if (at === -1) continue
       const session = this.#sessionFor(buffer.sessionHigh(at), buffer.sessionLow(at), 0)
+      if (!isBurstXid(words[at + EntryField.cxid]!)) rings.trim(session, ordinaryWritesMax - 1)
       rings.add(session, words, at, bytes)
       this.#makeRoom(session)
     }
@@ -300,8 +345,7 @@ export class OutcomeTable {
 
   /** @param zxid the newest of the dropped writes */
   readonly #forgetAll = (session: number, zxid: Zxid): void => {
-    this.#beforeChange(session)
-    this.#rings.clear(session)
+    this.#trim(session, 0)
     this.#rings.forget(session, zxid)
   }
 
@@ -327,11 +371,22 @@ export class OutcomeTable {
   /** @param writing the session that has just written */
   #makeRoom(writing: number): void {
     const rings = this.#rings
-    while (rings.count * entryBytes + rings.bodyBytes > outcomeBytesMax) {
-      if (this.#sessions.get(writing, SessionField.count) > outcomeCountMin)
-        rings.dropOldest(writing)
+    while (this.#bytes > outcomeBytesMax) {
+      if (rings.bursting.size > 0) this.#trimLongestBurst()
+      else if (this.#countOf(writing) > outcomeCountMin) rings.dropOldest(writing)
       else this.#remove(this.#sessions.oldest)
     }
+  }
+
+  /** Of equally long bursts, the earliest is trimmed, because the order of the set depends on how the table was loaded. */
+  #trimLongestBurst(): void {
+    let longest = noSession
+    for (const session of this.#rings.bursting) {
+      const lead = longest === noSession ? 1 : this.#countOf(session) - this.#countOf(longest)
+      if (lead > 0 || (lead === 0 && this.#newest(session).zxid < this.#newest(longest).zxid))
+        longest = session
+    }
+    this.#trim(longest, Math.max(ordinaryCapacity, this.#countOf(longest) - burstTrimCount))
   }
 
   #dropOld(): void {
@@ -353,7 +408,7 @@ export class OutcomeTable {
   }
 
   #newest(session: number): OutcomeEntry {
-    return this.#rings.entry(session, this.#sessions.get(session, SessionField.count) - 1)
+    return this.#rings.entry(session, this.#countOf(session) - 1)
   }
 
   /** Sorts the sessions by their last write, because a snapshot lists them in any order. */

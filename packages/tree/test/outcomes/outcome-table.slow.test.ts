@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { ordinaryWritesMax } from '@quorate/protocol/client/bursts'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { encode } from '@quorate/protocol/jute/codec'
@@ -12,7 +13,6 @@ import {
   outcomeBytesMax,
   OutcomeTable,
 } from '../../src/outcomes/outcome-table.ts'
-import { outcomesPerSession } from '../../src/outcomes/outcome-rings.ts'
 import { entriesOf, readEntries } from './outcome-entries.ts'
 
 const one = 0x1_0000_0001n as SessionId
@@ -127,14 +127,14 @@ describe('OutcomeTable', () => {
   test('of a session it keeps the last ones, and knows what it has forgotten', () => {
     const table = new OutcomeTable()
     record(table, { session: two, cxid: 1, zxid: 1 })
-    for (let i = 1; i <= outcomesPerSession + 3; i++) record(table, { cxid: i, zxid: i + 1 })
+    for (let i = 1; i <= ordinaryWritesMax + 3; i++) record(table, { cxid: i, zxid: i + 1 })
     assert.equal(typeOf(table, 4), 'applied')
     assert.equal(typeOf(table, 3), 'unknown')
     assert.equal(typeOf(table, 9_999, 3), 'unknown')
     assert.equal(typeOf(table, 9_999, 4), 'neverApplied', 'the last forgotten one has zxid 4')
     assert.equal(table.find(two, 1, 0).type, 'applied', 'other sessions are not touched')
     assert.equal(table.find(two, 2, 0).type, 'neverApplied')
-    assert.equal(table.count, outcomesPerSession + 1)
+    assert.equal(table.count, ordinaryWritesMax + 1)
   })
 
   test('the servers’ own requests use no space', () => {
@@ -314,7 +314,7 @@ test('a write with a higher cxid than all dropped ones was never applied, howeve
     const table = new OutcomeTable()
     const compared = (cxid: number): string => table.find(one, cxid, 0, true).type
     // A new owner of the session numbers its writes from 1 again.
-    const cxids = [999, 1_000, ...Array.from({ length: 2 * outcomesPerSession }, (_, at) => at + 1)]
+    const cxids = [999, 1_000, ...Array.from({ length: 2 * ordinaryWritesMax }, (_, at) => at + 1)]
     for (const [at, cxid] of cxids.entries()) {
       record(table, { cxid, zxid: at + 1 })
       if (at === 0 || !isBuffered) assert.equal(compared(cxid), 'applied')

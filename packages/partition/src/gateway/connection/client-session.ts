@@ -10,6 +10,7 @@
  * 4. `close` and `drop` only record the decision and stop the tasks. The connection releases everything else at the end of the event.
  */
 import type { LogCode } from '@quorate/protocol/log-codes/log-codes'
+import { ordinaryWritesMax } from '@quorate/protocol/client/bursts'
 import {
   Capability,
   connectRequest,
@@ -24,9 +25,9 @@ import { decode, encode } from '@quorate/protocol/jute/codec'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import { dropReport, type FrontConnection } from '@quorate/replica/front/front-connection'
+import { offeredWritesMax } from '@quorate/replica/front/write-offer'
 import { unlessMalformed } from '@quorate/replica/malformed-record'
 import { type Identity, ipIdentity, isAgent } from '@quorate/tree/acl/identity'
-import { outcomesPerSession } from '@quorate/tree/outcomes/outcome-rings'
 import { closeSession } from '../../control/close-session.ts'
 import type { CallName, Calls, Outcome, Refusal, SessionKey } from '../../model/commands.ts'
 import { isGroupKnown } from '../../model/owners.ts'
@@ -339,7 +340,11 @@ export class ClientSession {
     const capabilities = this.#capabilities
     if (capabilities === undefined) return undefined
     const zxid = Math.max(this.#resumedAt, this.shared.placement.zxid)
-    const outcomes = { writesMax: outcomesPerSession, zxid }
+    const { connection, shared } = this
+    connection.writesMax = this.can(Capability.bursts)
+      ? offeredWritesMax(shared.options, this.lanes.haveRoomForBursts)
+      : ordinaryWritesMax
+    const outcomes = { writesMax: connection.writesMax, zxid }
     const terms = this.can(Capability.outcomes) && { outcomes }
     return encode(connectResponse, { ...response, capabilities, ...terms })
   }

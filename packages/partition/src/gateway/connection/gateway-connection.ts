@@ -14,6 +14,7 @@ import type { EventType } from '@quorate/protocol/client/watch-event'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ClientLink } from '@quorate/replica/driver-port'
+import { offeredWritesMax } from '@quorate/replica/front/write-offer'
 import { FrontConnection } from '@quorate/replica/front/front-connection'
 import type { Identity } from '@quorate/tree/acl/identity'
 import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
@@ -177,6 +178,9 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     this.#hasInputSinceTick = false
     if (this.#isEstablished()) this.#session.closeIfEnded()
     this.#checkProgress(nowMs)
+    const { shared, lanes } = this.#session
+    if (this.#isEstablished())
+      this.offerWrites(offeredWritesMax(shared.options, lanes.haveRoomForBursts))
     if (this.#dispatcher.returnLanes()) this.#advance()
     this.#endEvent()
   }

@@ -5,6 +5,8 @@
  * 2. A lane has at most one request of the gateway's own in flight.
  * 3. A lane's `syncedAt` only rises.
  */
+import { burstWritesMax } from '@quorate/protocol/client/bursts'
+import { replyHeaderLength } from '@quorate/protocol/client/connect-records'
 import { Xid } from '@quorate/protocol/client/op-code'
 import { readInt32, readLong } from '@quorate/protocol/jute/bytes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
@@ -73,6 +75,10 @@ export class Lanes {
   /** The array is replaced on each change, so lanes may be opened and removed during an iteration. */
   get all(): readonly GroupLane[] {
     return this.#all
+  }
+
+  get haveRoomForBursts(): boolean {
+    return this.#all.every((lane) => lane.hasRoomForBursts)
   }
 
   /** A moment later than all earlier ones. */
@@ -175,6 +181,8 @@ export class GroupLane implements LaneListener {
   watches: LaneWatches
   /** Whether `watches` has entries that the group is still adopting. */
   isAdopting = false
+  /** False from when the group has lowered the lane's `writesMax` until it raises it again. */
+  hasRoomForBursts = true
   readonly #tasks: Tasks
   readonly #events: LaneEvents
   #syncedAt: Moment = 0
@@ -298,6 +306,8 @@ export class GroupLane implements LaneListener {
     const xid = readInt32(bytes, start)
     if (xid === Xid.ping) return
     if (xid === Xid.notification) this.#notified(bytes, start, end)
+    else if (xid === Xid.window)
+      this.hasRoomForBursts = readInt32(bytes, start + replyHeaderLength) >= burstWritesMax
     else if (this.#answered === undefined) this.#events.replied(this, bytes, start, end)
     else this.#answer(copyOf(bytes, start, end))
   }

@@ -3,6 +3,7 @@
  * a created path always needs its proof, because the nodes above it are in several groups, whose zxids cannot be compared.
  */
 import { Perms } from '@quorate/protocol/client/acl'
+import { burstWritesMax } from '@quorate/protocol/client/bursts'
 import { createdPathsProof, withoutSequenceNumber } from '@quorate/protocol/client/outcome-records'
 import { bytesEqual } from '@quorate/protocol/jute/bytes'
 import { parentOf } from '@quorate/protocol/client/path-relations'
@@ -13,7 +14,7 @@ import type { Task } from '../connection/tasks.ts'
 import { queryOwner } from './group-requests.ts'
 
 /** Each lookup is a round trip. Beyond this many, results that need one stay hidden. */
-const lookupsMax = 256
+const lookupsMax = burstWritesMax
 
 export class OutcomeGuard {
   readonly #session: ClientSession

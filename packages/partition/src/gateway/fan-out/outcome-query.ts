@@ -7,6 +7,7 @@
  * 4. A client that takes a session over may repeat the xids of the previous owner. The reply to its first query, which has no questions,
  *    names a checkpoint that follows all writes of the previous owner.
  */
+import { burstWritesMax } from '@quorate/protocol/client/bursts'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import {
   type OutcomeAnswer,
@@ -28,8 +29,6 @@ import { emptyReply, replyFrame } from '../routing/frames.ts'
 import { tryQuery } from './group-requests.ts'
 import { OutcomeGuard } from './outcome-guard.ts'
 
-/** Four times as many as a client may leave unanswered. The outcomes of further writes are unknown. */
-const questionsMax = 1_024
 /** How much of its timeout a session waits for the groups when it asks about an ended one, which may not have used them at all. */
 const patienceFraction = 1 / 10
 
@@ -58,9 +57,8 @@ export function* answerOutcomes(
   else if (ended && (ended.passwd === null || !sessionPasswords.accepts(ended.id, ended.passwd)))
     return emptyReply(ErrorCode.NoAuth)
   // A repeated question would repeat a large result, and allow another guess at its proof.
-  const asked = questions
-    .slice(0, questionsMax)
-    .filter(({ xid }, at, all) => xid > 0 && all.findIndex((it) => it.xid === xid) === at)
+  const allowed = questions.slice(0, burstWritesMax).filter(({ xid }) => xid > 0)
+  const asked = Array.from(Map.groupBy(allowed, ({ xid }) => xid).values(), ([first]) => first!)
   const inquiry = {
     session: formatSessionId((ended ?? session).id),
     questions: asked,

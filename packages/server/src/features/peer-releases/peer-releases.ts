@@ -1,6 +1,7 @@
 /**
- * Reports the members whose release of Quorate is too old to run beside this one. Their handshakes may look like those of a supported
- * release, so this server asks each member for its version, once per term. A member that states no version is never reported.
+ * Follows the releases of Quorate that the other members run, and reports once per term those that are too old to run beside this one.
+ * Their handshakes may look like those of a supported release, so this server asks each member for its version. It keeps asking, because a
+ * follower can be rolled back within a term. A member that states no version is never reported.
  */
 import { oldestPeerRelease, peerTooOld } from '@quorate/consensus/parts/peers/old-peer'
 import type { NoAnswer } from '../../ensemble/peer-questions.ts'
@@ -14,21 +15,29 @@ export interface PeerReleasesParts {
   readonly nowMs: () => number
 }
 
-/** The pause before a member that has not stated its version is asked again. It is longer than a question may take. */
+/** The pause before the members are asked again. It is longer than a question may take. */
 const retryMs = 10_000
 
 export class PeerReleases {
   readonly #parts: PeerReleasesParts
-  /** The members that have stated their version in this term. */
-  readonly #knownIds = new Set<number>()
+  /** What each member stated last. */
+  readonly #releaseById = new Map<number, string>()
+  /** The members that have been reported in this term. */
+  readonly #reportedIds = new Set<number>()
   #dueAtMs = Infinity
 
   constructor(parts: PeerReleasesParts) {
     this.#parts = parts
   }
 
+  /** False also while a member has never stated its version to this server. */
+  areAtLeast(release: string): boolean {
+    const rank = rankOf(release)
+    return this.#parts.peerIds().every((id) => rankOf(this.#releaseById.get(id) ?? '0') >= rank)
+  }
+
   termStarted(): void {
-    this.#knownIds.clear()
+    this.#reportedIds.clear()
     this.#dueAtMs = 0
   }
 
@@ -41,15 +50,16 @@ export class PeerReleases {
     const { nowMs, peerIds } = this.#parts
     if (nowMs() < this.#dueAtMs) return
     this.#dueAtMs = nowMs() + retryMs
-    for (const id of peerIds()) if (!this.#knownIds.has(id)) void this.#check(id)
+    for (const id of peerIds()) void this.#check(id)
   }
 
   async #check(serverId: number): Promise<void> {
     const release = releaseIn(await this.#parts.ask(serverId))
     if (release === undefined) return
-    this.#knownIds.add(serverId)
-    if (rankOf(release) < rankOf(oldestPeerRelease))
-      this.#parts.report(peerTooOld(serverId, release))
+    this.#releaseById.set(serverId, release)
+    if (rankOf(release) >= rankOf(oldestPeerRelease) || this.#reportedIds.has(serverId)) return
+    this.#reportedIds.add(serverId)
+    this.#parts.report(peerTooOld(serverId, release))
   }
 }
 

@@ -37,7 +37,7 @@ test('a member of an older release is reported once per term, with its version a
   )
   releases.termStarted()
   await run(30)
-  assert.deepEqual([seen.askedCount, seen.reports.length], [2, 2])
+  assert.equal(seen.reports.length, 2)
 })
 
 test('the previous release, later ones and a member that states no Quorate version are not reported', async () => {
@@ -57,14 +57,14 @@ test('the previous release, later ones and a member that states no Quorate versi
   }
 })
 
-test('a member that does not serve yet is asked every ten seconds until it states its version', async () => {
+test('a member that does not serve yet is asked every ten seconds, and reported once it states its version', async () => {
   const { seen, run } = beside({
     text: 'This ZooKeeper instance is not currently serving requests',
   })
   await run(20)
   seen.answer = srvr('3.9.4-quorate-0.6.0')
   await run(30)
-  assert.deepEqual([seen.askedCount, seen.reports.length], [3, 1])
+  assert.deepEqual([seen.askedCount, seen.reports.length], [5, 1])
 })
 
 test('no member is asked between terms', async () => {
@@ -72,4 +72,20 @@ test('no member is asked between terms', async () => {
   releases.termEnded()
   await run(30)
   assert.equal(seen.askedCount, 0)
+})
+
+test('the release of a member is followed through a rollback, and remembered while it is down', async () => {
+  const { seen, releases, run } = beside('unreachable')
+  const verdicts = []
+  for (const answer of [
+    'unreachable',
+    srvr(serverVersion()),
+    'unreachable',
+    srvr('3.9.7-quorate-0.9.0'),
+  ] as const) {
+    seen.answer = answer
+    await run(10)
+    verdicts.push(releases.areAtLeast('0.10.0'))
+  }
+  assert.deepEqual(verdicts, [false, true, true, false])
 })

@@ -38,7 +38,8 @@ export const outcomeMutants: readonly Mutant[] = [
       {
         file: 'client/src/session/dial.ts',
         original: 'import { Connection, type ConnectionListener }',
-        replacement: 'import { Connection, type ConnectionListener, XidSequence }',
+        replacement:
+          "import { XidSequence } from '../connection/xid-sequence.ts'\nimport { Connection, type ConnectionListener }",
       },
     ],
   },
