@@ -29,8 +29,9 @@ export async function readSubtreePage(
     const page = await caller.call(budget.limits, () =>
       operations.getSubtreeHistory(node, { ...request, wanted }),
     )
-    const records = page.records.map((it) => ({ ...it, path: chroot.toClient(it.path) }))
-    if (page.status !== ChangeStatus.later) return { ...page, records }
+    for (const record of page.records as readonly { path: string }[])
+      record.path = chroot.toClient(record.path)
+    if (page.status !== ChangeStatus.later) return page
     waiting?.()
     if (waiting) budget = new CallBudget(shared.world.clock, caller.limited({}))
     const call = { op: 'getSubtreeHistory', path: request.path }

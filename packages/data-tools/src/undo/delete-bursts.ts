@@ -17,9 +17,17 @@ interface Burst {
   startsWithBatch: boolean
 }
 
+interface Write {
+  readonly path: string
+  readonly dataLength: number
+  readonly atMs: number
+}
+
 /** Beyond these limits, further parents are ignored, and the smallest bursts are forgotten. */
 const parentCountMax = 1_000
 const burstCountMax = 20_000
+/** Bounds the memory of the writes that wait to be indexed. */
+const unindexedCountMax = 250_000
 
 /** Takes the changes newest first. */
 export class BurstFinder {
@@ -30,6 +38,8 @@ export class BurstFinder {
   readonly #writeZxidBySession = new Map<bigint, number>()
   /** The writes that can be an undo's, by the value's length and the path. */
   readonly #timeByWrite = new Map<string, number>()
+  /** They are indexed when an older delete appears. Often there is none, as for the writes that have first created the subtree. */
+  #unindexed: Write[] = []
 
   /** @param writeCountMax beyond it, older undos go unnoticed */
   constructor(root: string, writeCountMax = 1_000_000) {
@@ -47,8 +57,10 @@ export class BurstFinder {
       this.#writeZxidBySession.set(session, zxid)
     const isProduced = isAlone && this.#isItem(path)
     const isFirstValue = stat.version <= 1 || stat.mzxid === stat.czxid
-    if (!isProduced && isFirstValue && this.#timeByWrite.size < this.#writeCountMax)
-      this.#timeByWrite.set(`${stat.dataLength} ${path}`, atMs)
+    if (!isProduced && isFirstValue)
+      this.#unindexed.push({ path, dataLength: stat.dataLength, atMs })
+    if (this.#unindexed.length >= Math.min(unindexedCountMax, this.#writeCountMax))
+      this.#indexWrites()
     return undefined
   }
 
@@ -70,15 +82,16 @@ export class BurstFinder {
       const isSibling = parent === parentOf(next.path) && !this.#isItem(parent)
       const isOutOfOrder = isSibling && path > next.path && stat.czxid >= next.stat.czxid
       run.isInQueueOrder &&= isItem && !isOutOfOrder
-      run.undoneMs = Math.max(
-        run.undoneMs,
-        this.#timeByWrite.get(`${stat.dataLength} ${path}`) ?? Infinity,
-      )
+      if (run.undoneMs < Infinity) {
+        this.#indexWrites()
+        const writtenMs = this.#timeByWrite.get(`${stat.dataLength} ${path}`) ?? Infinity
+        run.undoneMs = Math.max(run.undoneMs, writtenMs)
+      }
       run.nodeCount = burst.czxids.push(stat.czxid)
       run.valueBytes += stat.dataLength
     }
     run.bursts[0]!.pauseMs = Math.max(run.bursts[0]!.pauseMs, run.startMs - atMs)
-    run.bursts[0]!.first = { ...change, value: null }
+    run.bursts[0]!.first = change.value === null ? change : { ...change, value: null }
     widen(run, { top: path, isTopDeleted: true, startMs: atMs, oldestCtime: stat.ctime })
     burst.startsWithBatch = next !== change && next.zxid === zxid
     burst.czxidMin = Math.min(burst.czxidMin, stat.czxid)
@@ -112,6 +125,13 @@ export class BurstFinder {
     this.#bursts.push(burst)
     this.#openBySession.set(session, burst)
     return burst
+  }
+
+  #indexWrites(): void {
+    for (const { path, dataLength, atMs } of this.#unindexed)
+      if (this.#timeByWrite.size < this.#writeCountMax)
+        this.#timeByWrite.set(`${dataLength} ${path}`, atMs)
+    this.#unindexed = []
   }
 
   #forgetSmallest(atMs: number): void {

@@ -48,6 +48,7 @@ interface TracedRun {
 }
 
 const versionKey = (path: string, version: number): string => `${version} ${path}`
+const isDeletion = ({ type }: Change): boolean => type === ChangeType.deleted
 const queueOf = ({ path }: Change): string => (isMarker(path) ? parentOf(path) : path)
 
 /** @throws UndoError */
@@ -74,7 +75,7 @@ export async function compareWithRun(
         'two deleted nodes had this name, and only the older one can come back',
       )
     const sequence = changes.reduce((most, { stat }) => Math.max(most, sequenceOf(stat)), 0)
-    const lastStats = changes.flatMap(({ type, stat }) => (type === ChangeType.deleted ? stat : []))
+    const lastStats = changes.filter(isDeletion).map(({ stat }) => stat)
     const node = stateBefore(deletion, deletion, {
       sequence,
       highest: lastStats.reduceRight(higherOf),
@@ -83,7 +84,6 @@ export async function compareWithRun(
     const isWanted = !isDeletedAgain && (deletion.session === 0n || isInRun(run, deletion))
     if (now === undefined) {
       ;(isWanted ? past : gone).set(path, node)
-      ownAcls.add(path)
       continue
     }
     const isNewItem = isReissued(now.stat) && now.kind?.type !== 'container'
@@ -228,12 +228,13 @@ async function readLaterChanges(
   const relevant = found.filter((change) => !laterWrites.has(change))
   const changesByPath = Map.groupBy(oldestFirst(relevant), ({ path }) => path)
   for (const [path, changes] of changesByPath) {
-    const at = changes.findIndex((it) =>
-      paths.has(path) ? isInRun(run, it) : it.type === ChangeType.deleted,
-    )
-    const later = changes.slice(at + 1).filter(({ flags }) => flags !== ChangeFlag.unreadable)
+    let at = changes.findIndex((it) => isInRun(run, it))
+    if (at < 0 && !paths.has(path)) at = changes.findIndex(isDeletion)
     if (at < 0) changesByPath.delete(path)
-    else changesByPath.set(path, [changes[at]!, ...later])
+    else if (changes.length > 1) {
+      const later = changes.slice(at + 1).filter(({ flags }) => flags !== ChangeFlag.unreadable)
+      changesByPath.set(path, [changes[at]!, ...later])
+    }
   }
   return { changesByPath, countersByQueue: Map.groupBy(oldestFirst(counters), queueOf) }
 }

@@ -1,4 +1,5 @@
 /** Reads a subtree's history backwards, from each partition group that has a part of it. */
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { readSubtreePage } from '@quorate/client/changes/undo-calls'
 import { hasCode } from '@quorate/client/zookeeper-error'
 import { ChangeStatus } from '@quorate/protocol/client/change-records'
@@ -9,13 +10,14 @@ import type {
 } from '@quorate/protocol/client/subtree-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { formatTime } from '../reporting.ts'
+import { type ChangePage, isLastPage, KeptPages } from './kept-pages.ts'
 import type { Client, Scope } from './node-states.ts'
 import { historyDenied, notCovered, type UndoError } from './undo-error.ts'
 import type { UndoRequest } from './undo-request.ts'
 
 /** A record, whose value can be filled in later. */
 export interface Change extends SubtreeRecord {
-  readonly group: number
+  group: number
   flags: number
   value: Uint8Array | null
   /** A server has answered that the missing value is forgotten. */
@@ -38,12 +40,14 @@ export class HistoryPages {
   readonly options: Partial<UndoRequest>
   /** For each group that has answered, the time after which it has all changes. */
   readonly beginMsByGroup: Map<number, number> = new Map()
+  readonly #kept: KeptPages
   #readCount = 0
 
   constructor(zk: Client, scope: Scope, options: Partial<UndoRequest> = {}) {
     this.zk = zk
     this.scope = scope
     this.options = options
+    this.#kept = new KeptPages(options.limit && options.limit.valueBytes / 2)
   }
 
   /** A request for `wanted` changes waits for as long as the server reads its files, and outlasts a lost connection. */
@@ -86,9 +90,11 @@ export class HistoryPages {
   ): Promise<number | undefined> {
     const leftAtMsByGroup = new Map([0, ...groups].map((id) => [id, 0]))
     const gaps: (readonly [number, number])[] = []
-    for (const group of leftAtMsByGroup.keys())
-      for (let before: Uint8Array | null = null; ;) {
-        const page = await this.page({ ...request, group, before })
+    for (const group of leftAtMsByGroup.keys()) {
+      const fresh = (before: Uint8Array | null): AsyncGenerator<ChangePage> =>
+        this.#pages({ ...request, group, before })
+      const pages = request.wanted === undefined ? fresh(null) : this.#kept.read(group, fresh)
+      for await (const { page, changes } of pages) {
         for (const { id, leftAtMs } of page.groups)
           leftAtMsByGroup.set(id, Math.max(leftAtMs, leftAtMsByGroup.get(id) ?? 0))
         if (page.status !== ChangeStatus.ok) {
@@ -96,15 +102,34 @@ export class HistoryPages {
           break
         }
         this.beginMsByGroup.set(group, page.beginsAtMs)
-        const changes = page.records
-          .filter(({ path }) => this.scope.has(path))
-          .map((it) => Object.assign(it, { group }))
-        if (visit(changes, page, group) || page.isComplete || page.next === null) break
-        before = page.next
+        if (visit(changes, page, group)) break
       }
+    }
     return gaps.length === 0
       ? undefined
       : Math.max(...gaps.map(([id, atMs]) => atMs || leftAtMsByGroup.get(id)!))
+  }
+
+  /** From the second page on, the server builds the next page while the caller handles the current one. */
+  async *#pages(request: Request): AsyncGenerator<ChangePage> {
+    const { group } = request
+    let pending = this.page(request)
+    for (let isFirst = true; ; isFirst = false) {
+      const page = await pending
+      const readNext = (): Promise<SubtreePage> => this.page({ ...request, before: page.next })
+      const early = isFirst || isLastPage(page) ? undefined : readNext()
+      if (early !== undefined) {
+        // Nobody waits for it if the caller has seen enough.
+        early.catch(() => {})
+        // The client sends its requests at the end of the event-loop iteration.
+        await nextIteration()
+      }
+      const changes = page.records.filter(({ path }) => this.scope.has(path)) as Change[]
+      for (const change of changes) change.group = group
+      yield { page, changes }
+      if (isLastPage(page)) return
+      pending = early ?? readNext()
+    }
   }
 
   /** Visits the changes after the point. @returns whether some are hidden from the user @throws UndoError */

@@ -1,4 +1,4 @@
-/** A first reading of the history, which keeps no values. It turns the requested time into zxids, and finds the runs of deletes. */
+/** A first reading of the history. It turns the requested time into zxids, and finds the runs of deletes. */
 import { hex } from '@quorate/client/node/json-fields'
 import { unless } from '@quorate/client/zookeeper-error'
 import { hiddenSession, type SubtreePage } from '@quorate/protocol/client/subtree-records'

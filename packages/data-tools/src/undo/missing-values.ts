@@ -41,7 +41,8 @@ export async function fillValues(pages: HistoryPages, changes: readonly Change[]
   checkCount({ size: 0 }, limit, bytes)
   const fill = (change: Change, value: Uint8Array | null): void => {
     checkCount({ size: 0 }, limit, (bytes += (value?.length ?? 0) - lengthOf(change)))
-    Object.assign(change, { flags: 0, value })
+    change.flags = 0
+    change.value = value
   }
   const askFiles = async (zk: Client): Promise<void> => {
     const missing = oldestFirst(changes.filter((it) => isMissing(it) && it.timeMs !== undefined))
@@ -88,25 +89,30 @@ async function searchWrites(
   fill: (change: Change, value: Uint8Array | null) => void,
 ): Promise<void> {
   const beginMs = Math.min(...pages.beginMsByGroup.values())
-  const changesByWrite = Map.groupBy(
+  const changesByPath = Map.groupBy(
     missing.filter(
       (it) =>
         it.stat.aversion !== 0 ||
         (versionBefore(it) === 0 ? it.stat.ctime : it.stat.mtime) >= beginMs,
     ),
-    (it) => `${it.stat.czxid} ${versionBefore(it)} ${it.path}`,
+    ({ path }) => path,
   )
-  if (changesByWrite.size === 0) return
+  let leftCount = 0
+  for (const { length } of changesByPath.values()) leftCount += length
+  if (leftCount === 0) return
   await pages.walk(
     { sinceMs: -1 },
     (writes) => {
       for (const { path, stat, value, flags } of writes) {
         if (flags !== 0) continue
-        const key = `${stat.czxid} ${stat.version} ${path}`
-        for (const change of changesByWrite.get(key) ?? []) fill(change, value)
-        changesByWrite.delete(key)
+        for (const change of changesByPath.get(path) ?? []) {
+          const isSame = change.stat.czxid === stat.czxid && versionBefore(change) === stat.version
+          if (!isSame || !isMissing(change)) continue
+          fill(change, value)
+          leftCount--
+        }
       }
-      return changesByWrite.size === 0
+      return leftCount === 0
     },
     pages.beginMsByGroup.keys(),
   )

@@ -69,12 +69,13 @@ export function checkCount(
 }
 
 export function isMarker(path: string): boolean {
-  return path.startsWith(markerPrefix, path.lastIndexOf('/'))
+  return path.includes(markerPrefix) && path.startsWith(markerPrefix, path.lastIndexOf('/'))
 }
 
 /** The nearest queue item, which is a node with a sequential name, at or above the path. */
 export function itemOf(path: string): string | undefined {
-  return /^.*\d{10}(?=\/|$)/.exec(path)?.[0]
+  // Most paths have no item, and the first pattern shows that without backtracking.
+  return /\d{10}/.test(path) ? /^.*\d{10}(?=\/|$)/.exec(path)?.[0] : undefined
 }
 
 /** A restored node gets its version in the transaction that creates it. */
@@ -127,7 +128,9 @@ export async function nodeExists(zk: Client, path: string): Promise<boolean> {
 }
 
 export function depthOf(path: string): number {
-  return path === '/' ? 0 : path.split('/').length - 1
+  let depth = 0
+  for (let at = 0; at >= 0 && path !== '/'; at = path.indexOf('/', at + 1)) depth++
+  return depth
 }
 
 export async function inParallel<T>(
@@ -157,23 +160,26 @@ export async function readLive(
 ): Promise<LiveNodes> {
   let bytes = 0
   const live: LiveNodes = new Map()
-  const missing = new Set<string>()
   const pathsByDepth: (Set<string> | undefined)[] = []
   const add = (path: string): unknown => (pathsByDepth[depthOf(path)] ??= new Set()).add(path)
   const read = async (path: string): Promise<void> => {
-    const node = missing.has(parentOf(path)) ? undefined : await readNode(zk, path)
-    if (node === undefined) return void missing.add(path)
+    const node = await readNode(zk, path)
+    if (node === undefined) return
     checkCount(live.set(path, node), limit, (bytes += node.stat.dataLength))
     if (isFound === undefined || node.stat.numChildren === 0) return
     for (const name of (await unless(zk.children(path), 'NoNode')) ?? [])
       if (isFound(childPath(path, name))) add(childPath(path, name))
   }
   for (const path of paths) add(path)
-  for (const level of pathsByDepth)
-    await inParallel([...(level ?? [])], (path) =>
+  for (const [depth, level = []] of pathsByDepth.entries()) {
+    const isMissing = (parent: string): boolean =>
+      !live.has(parent) && pathsByDepth[depth - 1]?.has(parent) === true
+    const unknown = [...level].filter((path) => !isMissing(parentOf(path)))
+    await inParallel(unknown, (path) =>
       read(path).catch((error: unknown) => {
         throw hasCode(error, 'NoAuth') ? denied(path) : error
       }),
     )
+  }
   return live
 }

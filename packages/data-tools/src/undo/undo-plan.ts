@@ -1,7 +1,7 @@
 /** Compares the past with the present, and decides what to write. It does no I/O, and refuses before anything is written. */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, Perms } from '@quorate/client'
-import { parentOf } from '@quorate/protocol/client/path-relations'
+import { isAtOrBelow, parentOf } from '@quorate/protocol/client/path-relations'
 import { maskDigests } from '@quorate/tree/acl/acl-check'
 import {
   isAbove,
@@ -50,7 +50,7 @@ export interface States {
   readonly past: PastNodes
   /** It also has the parents of those paths, within the subtree. */
   readonly live: LiveNodes
-  /** Set if nothing may be deleted. Only the nodes in `ownAcls` may get an interim ACL, because a repeat recognises no other. */
+  /** Set if nothing may be deleted. Of the live nodes, only those in `ownAcls` may get an interim ACL, because a repeat recognises no other. */
   readonly additive?: {
     readonly conflictByPath: ReadonlyMap<string, string>
     readonly ownAcls: ReadonlySet<string>
@@ -71,20 +71,12 @@ export const concurrentChange = 'another client has changed it meanwhile'
 
 /** @returns the steps, depth first @throws UndoError */
 export function planUndo(comparison: Comparison): readonly Step[] {
-  const { past, live, isConcurrent, changedPaths, additive } = comparison
-  const stepByPath = new Map<string, Step>()
-  const keys = Array.from(new Set([...past.keys(), ...live.keys()]), (it) =>
-    it.replaceAll('/', '\0'),
-  )
-  for (const path of keys.toSorted().map((key) => key.replaceAll('\0', '/'))) {
-    // prettier-ignore
-    const step: Step = {
-      path, parent: stepByPath.get(parentOf(path)), past: past.get(path), live: live.get(path), deletes: false, creates: false, changes: [],
-      version: 0, sequence: 0, interimAcl: undefined, createdCount: 0, deletedCount: 0, hasSequentialChild: false, isKept: false, problem: undefined,
-    }
-    stepByPath.set(path, step)
+  const { past, isConcurrent, changedPaths, additive } = comparison
+  const steps = stepsOf(comparison)
+  for (const step of steps) {
+    const { path } = step
     step.conflict = additive?.conflictByPath.get(path)
-    if (!past.has(path)) continue
+    if (step.past === undefined && !past.has(path)) continue
     if (changedPaths.has(path) && !isBack(step)) step.problem = concurrentChange
     if (step.live === undefined || step.problem !== undefined) continue
     const { ephemeralOwner, mtime } = step.live.stat
@@ -99,11 +91,36 @@ export function planUndo(comparison: Comparison): readonly Step[] {
     else
       step.deletes = step.past === undefined || hasOtherKind(step) || step.parent?.deletes === true
   }
-  const steps = [...stepByPath.values()]
   for (const step of steps.toReversed()) keepIfOccupied(step)
   for (const step of steps) compare(step)
   for (const step of steps) if (step.problem === undefined) complete(step, comparison)
   return steps
+}
+
+/** A step that does nothing yet for each node of either state, depth first. */
+function stepsOf({ past, live }: States): Step[] {
+  const nodes = Array.from(past, ([path, node]) => ({ key: sortKeyOf(path), path, node }))
+  for (const path of live.keys())
+    if (!past.has(path)) nodes.push({ key: sortKeyOf(path), path, node: undefined })
+  const ancestors: Step[] = []
+  return nodes
+    .toSorted((a, b) => (a.key < b.key ? -1 : 1))
+    .map(({ path, node }) => {
+      while (ancestors.length > 0 && !isAtOrBelow(path, ancestors.at(-1)!.path)) ancestors.pop()
+      const parent = ancestors.at(-1)?.path === parentOf(path) ? ancestors.at(-1) : undefined
+      // prettier-ignore
+      const step: Step = {
+        path, parent, past: node, live: live.get(path), deletes: false, creates: false, changes: [], version: 0, sequence: 0, interimAcl: undefined,
+        createdCount: 0, deletedCount: 0, hasSequentialChild: false, isKept: false, problem: undefined, conflict: undefined,
+      }
+      ancestors.push(step)
+      return step
+    })
+}
+
+/** In the order of these keys, a node's descendants directly follow it. */
+function sortKeyOf(path: string): string {
+  return path.replaceAll('/', '\0')
 }
 
 /** A parent that a client has created again only to create a node below it. */
@@ -209,7 +226,7 @@ function complete(step: Step, { root, rights, additive, requestBytesMax }: Compa
       throw denied(`the password hashes in the ACL of ${path}, which need the ADMIN permission`)
   }
   const acl = creates ? past!.acl : live?.acl
-  if (acl === undefined || additive?.ownAcls.has(path) === false) return
+  if (acl === undefined || (live !== undefined && additive?.ownAcls.has(path) === false)) return
   if (creates && step.deletedCount > 0 && !rights.has(live!.acl, Perms.delete))
     step.replacedAcl = rights.granting(live!.acl, Perms.delete)
   let needed = createdCount > 0 ? Perms.create : 0

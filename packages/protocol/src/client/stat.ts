@@ -1,4 +1,5 @@
 import { type Codec, int, long, longBits, record, zxid } from '../jute/codec.ts'
+import type { JuteReader } from '../jute/jute-reader.ts'
 import { withBigintsAsText } from '../platform/json.ts'
 import type { Zxid } from '../txn/zxid.ts'
 
@@ -43,20 +44,24 @@ export const stat: Codec<Stat> = {
     writer.writeInt(value.numChildren)
     writer.writeLong(value.pzxid)
   },
-  decode: (reader) =>
-    withBigintsAsText({
-      czxid: reader.readLong(),
-      mzxid: reader.readLong(),
-      ctime: reader.readLong(),
-      mtime: reader.readLong(),
-      version: reader.readInt(),
-      cversion: reader.readInt(),
-      aversion: reader.readInt(),
-      ephemeralOwner: reader.readLongBits(),
-      dataLength: reader.readInt(),
-      numChildren: reader.readInt(),
-      pzxid: reader.readLong(),
-    }),
+  decode: (reader) => withBigintsAsText(readPlainStat(reader)),
+}
+
+/** Much faster than the codec, but `JSON.stringify` rejects the result. Use it for Stats that never reach an application. */
+export function readPlainStat(reader: JuteReader): Stat {
+  return {
+    czxid: reader.readLong(),
+    mzxid: reader.readLong(),
+    ctime: reader.readLong(),
+    mtime: reader.readLong(),
+    version: reader.readInt(),
+    cversion: reader.readInt(),
+    aversion: reader.readInt(),
+    ephemeralOwner: reader.readLongBits(),
+    dataLength: reader.readInt(),
+    numChildren: reader.readInt(),
+    pzxid: reader.readLong(),
+  }
 }
 
 /** Bytes of a Stat on the wire. */

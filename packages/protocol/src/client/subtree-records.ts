@@ -7,16 +7,18 @@ import {
   int,
   long,
   record,
-  sessionId,
+  repeating,
   string,
   vector,
   zxid,
 } from '../jute/codec.ts'
+import type { JuteReader } from '../jute/jute-reader.ts'
+import type { JuteWriter } from '../jute/jute-writer.ts'
 import type { SessionId, Zxid } from '../txn/zxid.ts'
 import { type Acl, acl } from './acl.ts'
 import type { ChangeRecord } from './change-records.ts'
 import { type GetNodeTypeResponse, getNodeTypeResponse } from './node-type.ts'
-import { stat } from './stat.ts'
+import { readPlainStat, stat } from './stat.ts'
 
 /** string path · buffer before · int group · long sinceMs [· vector<long zxid · string path> wanted] */
 export interface SubtreeHistoryRequest {
@@ -67,9 +69,9 @@ export interface SubtreeRecord extends Pick<
   /** Known only for a deletion, and otherwise of type −1. */
   readonly nodeType: GetNodeTypeResponse
   /** These two are set in a page with an `extent`. */
-  readonly timeMs?: number
+  readonly timeMs?: number | undefined
   /** 0 if the servers made the change. Otherwise {@link hiddenSession} if the client lacks the ADMIN permission on the node. */
-  readonly session?: SessionId
+  readonly session?: SessionId | undefined
 }
 
 /**
@@ -108,7 +110,7 @@ export interface SubtreePage {
 /** It is −1 on the wire. */
 export const hiddenSession = 0xffff_ffff_ffff_ffffn as SessionId
 
-const plainPage: Codec<SubtreePage> = record({
+const pageHead = record({
   status: byte,
   beginsAtMs: long,
   nowMs: long,
@@ -116,37 +118,71 @@ const plainPage: Codec<SubtreePage> = record({
   isDenied: boolean,
   next: buffer,
   groups: vector(record({ id: int, leftAtMs: long })),
-  records: vector(
-    record({
-      type: byte,
-      flags: byte,
-      zxid,
-      path: string,
-      value: buffer,
-      stat,
-      acl: vector(acl),
-      nodeType: getNodeTypeResponse,
-    }),
-  ),
 })
-
 const extent = record({ zxid, peakMs: long, lastZxid: zxid })
-const origin = record({ timeMs: long, session: sessionId })
+const aclVector = vector(acl)
 
+/** The records are coded by hand, because an undo reads several for each node, and `record` is several times slower. */
 export const subtreePage: Codec<SubtreePage> = {
   encode(writer, page) {
-    plainPage.encode(writer, page)
+    pageHead.encode(writer, page)
+    writeRecords(writer, page.records)
     if (page.extent === undefined) return
     extent.encode(writer, page.extent)
-    for (const each of page.records) origin.encode(writer, each as Required<SubtreeRecord>)
+    for (const { timeMs, session } of page.records) {
+      writer.writeLong(timeMs!)
+      writer.writeSessionId(session!)
+    }
   },
   decode(reader) {
-    const plain = plainPage.decode(reader)
-    if (reader.remaining === 0) return plain
-    const page = { ...plain, extent: extent.decode(reader) }
-    for (const each of page.records) Object.assign(each, origin.decode(reader))
+    const head = pageHead.decode(reader)
+    const records = readRecords(reader)
+    if (reader.remaining === 0) return { ...head, records }
+    const page = { ...head, records, extent: extent.decode(reader) }
+    for (const each of records) {
+      each.timeMs = reader.readLong()
+      each.session = reader.readSessionId()
+    }
     return page
   },
+}
+
+type DecodedRecord = { -readonly [Field in keyof SubtreeRecord]: SubtreeRecord[Field] }
+
+function writeRecords(writer: JuteWriter, records: readonly SubtreeRecord[]): void {
+  const acls = repeating(aclVector)
+  const nodeTypes = repeating(getNodeTypeResponse)
+  writer.writeInt(records.length)
+  for (const each of records) {
+    writer.writeByte(each.type)
+    writer.writeByte(each.flags)
+    writer.writeLong(each.zxid)
+    writer.writeString(each.path)
+    writer.writeBuffer(each.value)
+    stat.encode(writer, each.stat)
+    acls.encode(writer, each.acl)
+    nodeTypes.encode(writer, each.nodeType)
+  }
+}
+
+function readRecords(reader: JuteReader): DecodedRecord[] {
+  const acls = repeating(aclVector)
+  const nodeTypes = repeating(getNodeTypeResponse)
+  const records: DecodedRecord[] = []
+  for (let left = reader.readCount(); left > 0; left--)
+    records.push({
+      type: reader.readByte(),
+      flags: reader.readByte(),
+      zxid: reader.readLong(),
+      path: string.decode(reader),
+      value: reader.readBuffer(),
+      stat: readPlainStat(reader),
+      acl: acls.decode(reader),
+      nodeType: nodeTypes.decode(reader),
+      timeMs: undefined,
+      session: undefined,
+    })
+  return records
 }
 
 export function emptySubtreePage(status: number, beginsAtMs = 0): SubtreePage {

@@ -2,6 +2,7 @@
  * Declarative record codecs. A codec is a pair of functions, and a record's codec is built from its fields' codecs in wire order. Clients,
  * tools and tests use these. The server's request path decodes the few hot records by hand, and tests check that the two agree.
  */
+import { spanEquals } from './bytes.ts'
 import { JuteError } from './jute-error.ts'
 import { JuteReader } from './jute-reader.ts'
 import { JuteWriter } from './jute-writer.ts'
@@ -88,6 +89,34 @@ export function record<F extends Record<string, unknown>>(fields: {
       const value: Record<string, unknown> = {}
       for (let at = 0; at < length; at++) value[names[at]!] = codecs[at]!.decode(reader)
       return value as Readonly<F>
+    },
+  }
+}
+
+/**
+ * For a field that mostly has the same value in consecutive records, such as an ACL. It codes each run of values once, and their records
+ * share the decoded value. Create one for each message.
+ */
+export function repeating<T extends object>(inner: Codec<T>): Codec<T> {
+  let last: T | undefined
+  let lastBytes: Uint8Array = new Uint8Array(0)
+  return {
+    encode(writer, value) {
+      if (value === last) return writer.writeBytes(lastBytes)
+      const start = writer.position
+      inner.encode(writer, value)
+      last = value
+      lastBytes = writer.bytes.slice(start, writer.position)
+    },
+    decode(reader) {
+      const { bytes, position } = reader
+      const end = Math.min(position + lastBytes.length, reader.end)
+      if (last !== undefined && spanEquals(lastBytes, bytes, position, end)) reader.position = end
+      else {
+        last = inner.decode(reader)
+        lastBytes = bytes.subarray(position, reader.position)
+      }
+      return last
     },
   }
 }

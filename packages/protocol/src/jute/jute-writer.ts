@@ -60,6 +60,8 @@ export class JuteWriter {
   }
 
   writeLongBits(value: bigint): void {
+    // Most values are the ephemeral owner of a node that is not ephemeral.
+    if (value === 0n) return this.writeHalves(0, 0)
     this.writeHalves(Number(BigInt.asIntN(32, value >> 32n)), Number(BigInt.asIntN(32, value)))
   }
 

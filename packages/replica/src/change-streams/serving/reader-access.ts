@@ -10,8 +10,8 @@
 import { type Acl, Perms } from '@quorate/protocol/client/acl'
 import { ChangeFlag, ChangeType } from '@quorate/protocol/client/change-records'
 import { lastSlash } from '@quorate/protocol/client/path'
-import { stat, type Stat, statLength } from '@quorate/protocol/client/stat'
-import { decode } from '@quorate/protocol/jute/codec'
+import { readPlainStat, type Stat, statLength } from '@quorate/protocol/client/stat'
+import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { utf8Decode } from '@quorate/protocol/platform/utf8'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isAllowed } from '@quorate/tree/acl/acl-check'
@@ -259,7 +259,7 @@ const valueKey = ({ czxid, version }: Partial<Stat>): string => `${czxid} ${vers
 const stateKey = (state: Partial<Stat>): string => `${valueKey(state)} ${state.aversion}`
 
 export function statOf({ bytes, statAt }: JournalReader, at: number = statAt): Stat {
-  return decode(stat, bytes.subarray(at, at + statLength))
+  return readPlainStat(new JuteReader(bytes, at, at + statLength))
 }
 
 /** The node at the path, or else the last one there whose ACL the journal has indexed. */

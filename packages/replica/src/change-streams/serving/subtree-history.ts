@@ -43,7 +43,13 @@ export interface SubtreeQuery extends Omit<HistoryQuery, 'limit'> {
 }
 
 const systemPath = utf8Encode('/zookeeper')
-const unreadable = { flags: ChangeFlag.unreadable, value: null, stat: noStat, acl: [] }
+const unreadable = {
+  flags: ChangeFlag.unreadable,
+  value: null,
+  stat: noStat,
+  acl: [],
+  nodeType: unknownType,
+}
 
 export class SubtreeHistory {
   /** The work of reading, as for `ChangeLimits.turnBytes`. */
@@ -138,7 +144,6 @@ export class SubtreeHistory {
         type: ChangeType.changed,
         zxid,
         path,
-        nodeType: unknownType,
         timeMs: 0,
         session: hiddenSession,
       })
@@ -189,28 +194,22 @@ export class SubtreeHistory {
     if (this.#showsWrites && type === ChangeType.deleted) return
     const path = access.pathOf(change)
     const isKnown = session === 0n || access.allowsOn(change, Perms.admin)
-    const head = {
-      type,
-      zxid,
-      path,
-      nodeType: unknownType,
-      timeMs,
-      session: isKnown ? session : hiddenSession,
-    }
+    const shownSession = isKnown ? session : hiddenSession
     const exact = type === ChangeType.acl && !this.#showsWrites ? change.otherAcl : change.acl
     const isStateAtGrant = this.#showsWrites && access.showsStateAtGrant(change)
     if (!isStateAtGrant && !access.allowsOn(change, Perms.read, exact)) {
       if (this.#showsWrites || isEphemeral) return
       if (!access.showsName(change)) this.#isDenied = true
-      else this.#records.push({ ...head, ...unreadable })
+      else this.#records.push({ type, zxid, path, timeMs, session: shownSession, ...unreadable })
       return
     }
     const acl = access.allowsOn(change, Perms.admin, exact)
       ? exact
       : exact.flatMap((it) => (access.allows([it], it.perms) ? it : maskDigests([it])))
+    let nodeType = unknownType
     if (type === ChangeType.deleted) {
       if (this.#types?.notes !== change.notes) this.#types = new DeletedTypes(change.notes)
-      head.nodeType = this.#types.of(after.czxid, head)
+      nodeType = this.#types.of(after.czxid, { path, zxid })
     }
     const isForgotten = access.isForgotten(change, this.#showsWrites ? 'after' : 'before')
     const value = isEphemeral || isForgotten || isCheck ? undefined : this.#valueOf(change)
@@ -218,11 +217,16 @@ export class SubtreeHistory {
     // This keeps the value from being searched in the files. In other pages, an earlier client would take it for an empty value.
     if (isForgotten && this.#query.wanted?.length) flags |= ChangeFlag.forgotten
     this.#records.push({
-      ...head,
+      type,
       flags,
+      zxid,
+      path,
       value: value ?? null,
       stat: after,
       acl: access.shown(acl),
+      nodeType,
+      timeMs,
+      session: shownSession,
     })
     this.costBytes += acl.reduce((sum, { id }) => sum + 20 + id.id.length, value?.length ?? 0)
   }

@@ -1,0 +1,85 @@
+/**
+ * Keeps the newest pages of the first walk through each group's history, because an undo reads the same changes up to three times.
+ *
+ * 1. Every walk begins at the server, so it has the changes that were made since the first one.
+ * 2. A walk yields each change once, newest first, wherever the pages of the two walks end.
+ */
+import { ChangeStatus } from '@quorate/protocol/client/change-records'
+import type { SubtreePage } from '@quorate/protocol/client/subtree-records'
+import type { Change } from './history-pages.ts'
+
+export interface ChangePage {
+  readonly page: SubtreePage
+  /** The page's records that are in the scope of the undo. */
+  readonly changes: readonly Change[]
+}
+
+/** Reads the pages that follow a cursor, or else all of them, from the server. */
+type FreshPages = (before: Uint8Array | null) => AsyncIterable<ChangePage>
+
+/** Older pages are read again. */
+const keptBytesMaxDefault = 128 * 1_048_576
+/** An estimate of the memory for a change without its path, value and ACL. */
+const changeBytes = 512
+
+export function isLastPage({ status, isComplete, next }: SubtreePage): boolean {
+  return status !== ChangeStatus.ok || isComplete || next === null
+}
+
+export class KeptPages {
+  readonly #pagesByGroup = new Map<number, ChangePage[]>()
+  #freeBytes: number
+
+  constructor(bytesMax: number = keptBytesMaxDefault) {
+    this.#freeBytes = bytesMax
+  }
+
+  /** Only for pages with an `extent`, whose content does not depend on the requested time. */
+  read(group: number, fresh: FreshPages): AsyncIterable<ChangePage> {
+    const kept = this.#pagesByGroup.get(group)
+    if (kept?.[0] !== undefined) return replay(kept, fresh)
+    return this.#keep(group, fresh)
+  }
+
+  async *#keep(group: number, fresh: FreshPages): AsyncGenerator<ChangePage> {
+    const kept: ChangePage[] = []
+    this.#pagesByGroup.set(group, kept)
+    for await (const each of fresh(null)) {
+      this.#freeBytes -= bytesOf(each.page)
+      if (this.#freeBytes >= 0 && each.page.extent !== undefined) kept.push(each)
+      yield each
+    }
+  }
+}
+
+async function* replay(kept: readonly ChangePage[], fresh: FreshPages): AsyncGenerator<ChangePage> {
+  const { lastZxid } = kept[0]!.page.extent!
+  /** The fresh pages have all changes after this zxid, and may have only a part of its own. */
+  let jointZxid = Infinity
+  for await (const each of fresh(null)) {
+    const { page, changes } = each
+    if (!isLastPage(page) && page.extent !== undefined && page.extent.zxid <= lastZxid) {
+      yield { page, changes: changes.filter(({ zxid }) => zxid > page.extent!.zxid) }
+      jointZxid = page.extent.zxid
+      break
+    }
+    yield each
+  }
+  if (jointZxid === Infinity) return
+  const older = ({ page, changes }: ChangePage): ChangePage => ({
+    page,
+    changes: changes.filter(({ zxid }) => zxid <= jointZxid),
+  })
+  for (const each of kept) yield older(each)
+  const { page: last } = kept.at(-1)!
+  if (!isLastPage(last)) for await (const each of fresh(last.next)) yield older(each)
+}
+
+function bytesOf({ records }: SubtreePage): number {
+  let bytes = 0
+  for (const { path, value, acl } of records) {
+    bytes += changeBytes + 2 * path.length + (value?.length ?? 0)
+    for (const { id } of acl) bytes += id.id.length
+  }
+  return bytes
+}
