@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { startEnsemble } from '@quorate/testkit'
-import { type Autopilot, autopilotSchema, parseAutopilot } from '../src/v1/contract/autopilot.ts'
+import { parseAutopilot } from '@quorate/server/four-letter-words/autopilot-answer'
+import { type Autopilot, autopilotSchema } from '../src/v1/contract/autopilot.ts'
 import { send, startAdminServer } from './admin-fixture.ts'
 import { fetchUntil, type Served } from './diagnosis/diagnosis-api.ts'
 

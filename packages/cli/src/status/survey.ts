@@ -5,6 +5,7 @@ import { newestLeaderOf, type ObservedMember } from '@quorate/admin/health/ensem
 import type { Autopilot } from '@quorate/admin/v1/contract/autopilot'
 import { hostResolver } from '@quorate/client/node/host-resolver'
 import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
+import { parseAutopilot } from '@quorate/server/four-letter-words/autopilot-answer'
 import { autopilotReport } from '@quorate/server/four-letter-words/autopilot-word'
 import { askWord, type MemberProbe, zxidLag } from '@quorate/server/four-letter-words/probe-member'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
@@ -226,5 +227,5 @@ export async function surveyAutopilot(
   const { text = '' } = await askWord(address, 'auto', options, timeoutMs)
   // A server that runs autopilot always allows the four-letter word `auto`, so a refusal means that autopilot is off.
   if (text.startsWith('auto is not executed')) return autopilotReport()
-  return (await import('@quorate/admin/v1/contract/autopilot')).parseAutopilot(text)
+  return parseAutopilot(text)
 }

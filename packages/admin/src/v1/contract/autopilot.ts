@@ -1,6 +1,5 @@
 /** `GET /v1/autopilot`, and the answer to the word `auto`. States and actions are strings, since a later release may add some. */
 import { z } from 'zod'
-import { parseJson } from '@quorate/protocol/platform/json'
 
 /** The range of a JavaScript date. */
 const timeMsMax = 8.64e15
@@ -43,8 +42,3 @@ export const autopilotSchema = z.object({
   decisions: z.array(autopilotDecisionSchema).describe('Newest first.'),
 })
 export type Autopilot = z.infer<typeof autopilotSchema>
-
-/** @returns undefined unless `text` is a valid answer to the word `auto` */
-export function parseAutopilot(text: string): Autopilot | undefined {
-  return autopilotSchema.safeParse(parseJson(text)).data
-}
