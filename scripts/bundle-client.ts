@@ -1,31 +1,51 @@
 /**
- * Bundles the client commands a second time, as one script without the server; see docs/adr/0009. Such a command runs for a few
+ * Bundles the client commands a second time, as scripts without the server; see docs/adr/0009. Such a command runs for a few
  * milliseconds, so its time is that of loading. V8 can restore a script's bytecode from a cache, and each module is initialized on demand.
  */
 import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { basename, join, posix } from 'node:path'
-import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild'
+import { build, type BuildOptions, type Metafile, type Plugin, transform } from 'esbuild'
 import { withDisposalFixed } from './bundle-disposal.ts'
 import { rootDirectory } from './repository.ts'
 
 const source = 'packages/cli/src'
-const file = 'client-commands.cjs'
 
-/** The folders of the commands that `bin/quorate` lists as client commands. */
-const clientFolders = ['access', 'completion', 'scripting', 'shell', 'status', 'traffic']
+interface Script {
+  readonly name: string
+  /** Matches the modules of its commands, as `commands.ts` imports them. */
+  readonly modules: RegExp
+  /** Undefined for all other commands that `bin/quorate` lists as client commands. */
+  readonly commands: readonly string[] | undefined
+}
+
+/** Even code that does not run takes time to load, so the commands that are called most often have smaller scripts. */
+const scripts: readonly Script[] = [
+  {
+    name: 'nodes',
+    modules: /^\.\/scripting\/(read|write)-/,
+    commands: ['get', 'ls', 'stat', 'set', 'create', 'delete'],
+  },
+  { name: 'lock', modules: /^\.\/scripting\/lock\//, commands: ['lock', 'elect'] },
+  { name: 'status', modules: /^\.\/status\//, commands: ['status'] },
+  {
+    name: 'all',
+    modules: /^\.\/(access|completion|scripting|shell|status|traffic)\//,
+    commands: undefined,
+  },
+]
 
 /** Completion needs the options of every command, and takes those of the other commands from their chunks of the main bundle. */
-function otherCommandsFrom({ outputs }: Metafile): Plugin {
+function otherCommandsFrom({ outputs }: Metafile, ownModules: RegExp): Plugin {
   const chunkByModule = new Map(
     Object.entries(outputs).map(([chunk, { entryPoint }]) => [entryPoint, basename(chunk)]),
   )
   return {
     name: 'other-commands',
     setup(bundle) {
-      bundle.onResolve({ filter: /-command\.ts$/ }, ({ path, importer }) => {
+      bundle.onResolve({ filter: /-commands?\.ts$/ }, ({ path, importer }) => {
         if (importer !== join(rootDirectory, source, 'commands.ts')) return undefined
-        if (clientFolders.includes(path.split('/')[1]!)) return undefined
+        if (ownModules.test(path)) return undefined
         return { path: `./${chunkByModule.get(posix.join(source, path))!}`, external: true }
       })
     },
@@ -51,7 +71,7 @@ const builtinsOnDemand: Plugin = {
   },
 }
 
-/** esbuild leaves other characters in comments and regular expressions. */
+/** esbuild leaves other characters in regular expressions. */
 function asAscii(code: string): string {
   return code.replaceAll(
     /[\u0080-\uffff]/g,
@@ -59,14 +79,14 @@ function asAscii(code: string): string {
   )
 }
 
-/**
- * @param options those of the main bundle
- * @param main describes the main bundle
- */
-export async function bundleClient(options: BuildOptions, main: Metafile): Promise<Metafile> {
+async function bundleScript(
+  { name, modules, commands }: Script,
+  options: BuildOptions,
+  main: Metafile,
+) {
   const { outputFiles, metafile } = await build({
     ...options,
-    entryPoints: { [basename(file, '.cjs')]: `${source}/launch/command-line.ts` },
+    entryPoints: { [`client-${name}`]: `${source}/launch/command-line.ts` },
     outExtension: { '.js': '.cjs' },
     format: 'iife',
     globalName: 'bundle',
@@ -75,20 +95,39 @@ export async function bundleClient(options: BuildOptions, main: Metafile): Promi
     define: { 'import.meta': 'importMeta' },
     // A script has no module loader, so external modules are loaded with `require`.
     supported: { 'dynamic-import': false },
-    plugins: [otherCommandsFrom(main), builtinsOnDemand, ...(options.plugins ?? [])],
+    plugins: [otherCommandsFrom(main, modules), builtinsOnDemand, ...(options.plugins ?? [])],
     sourcemap: false,
     metafile: true,
     write: false,
   })
-  const code = asAscii(withDisposalFixed(outputFiles[0]!.text))
-  writeFileSync(outputFiles[0]!.path, code)
+  const { path, text } = outputFiles[0]!
+  // Names stay, for stack traces. Node prints the source line of an uncaught error, so lines must be short.
+  const compact = await transform(withDisposalFixed(text), {
+    minifyWhitespace: true,
+    lineLimit: 200,
+  })
+  const code = asAscii(compact.code)
+  writeFileSync(path, code)
+  const description = { file: basename(path), hash: hash('sha256', code).slice(0, 16), commands }
+  return { description, metafile }
+}
+
+/**
+ * @param options those of the main bundle
+ * @param main describes the main bundle
+ */
+export async function bundleClient(
+  options: BuildOptions,
+  main: Metafile,
+): Promise<readonly Metafile[]> {
+  const built = await Promise.all(scripts.map((script) => bundleScript(script, options, main)))
   await build({
     ...options,
     entryPoints: [`${source}/launch/client-main.ts`],
     outExtension: { '.js': '.cjs' },
     format: 'cjs',
-    define: { clientBundle: JSON.stringify({ file, hash: hash('sha256', code).slice(0, 16) }) },
+    define: { clientScripts: JSON.stringify(built.map(({ description }) => description)) },
     sourcemap: false,
   })
-  return metafile
+  return built.map(({ metafile }) => metafile)
 }

@@ -85,7 +85,7 @@ const client = await bundleClient(
   { ...common, external: [...externalLibraries], plugins: [buildCommit] },
   metafile,
 )
-const libraries = librariesIn(metafile, backupWorker.metafile, client)
+const libraries = librariesIn(metafile, backupWorker.metafile, ...client)
 writeFileSync(join(outdir, 'THIRD-PARTY-LICENSES'), licenseTexts(libraries))
 
 for (const file of Object.keys(metafile.outputs).filter((name) => name.endsWith('.js')))

@@ -7,4 +7,5 @@ if [[ ${1:-} != server && -z ${TMPDIR:-}${TMP:-}${TEMP:-} && ! -w /tmp ]]; then
   done
   export TMPDIR QUORATE_CACHE_DIR=${QUORATE_CACHE_DIR:-/dev/shm}
 fi
-exec /opt/quorate/bin/quorate "$@"
+# The tree has no links to resolve, so its own bin/quorate would only start a second shell.
+exec /opt/quorate/runtime/node /opt/quorate/packages/cli/bin/quorate "$@"

@@ -1,5 +1,5 @@
 /**
- * The entry point of the client commands, which is built as CommonJS. It runs the client bundle with the bytecode that an earlier run of the
+ * The entry point of the client commands, which is built as CommonJS. It runs the command's script with the bytecode that an earlier run of the
  * same command has left. Node's own compile cache has only the code that is compiled before a module runs, and gains a third as much.
  */
 import { readFileSync } from 'node:fs'
@@ -11,10 +11,16 @@ import { CodeCache } from './code-cache.ts'
 import type * as commandLine from './command-line.ts'
 import { closeUnwantedDebugger } from './unwanted-debugger.ts'
 
-/** The build supplies the bundle's hash, because V8 compares only the length of a script with its cached data. */
-declare const clientBundle: { readonly file: string; readonly hash: string }
+/** scripts/bundle-client.ts supplies these. */
+declare const clientScripts: readonly {
+  readonly file: string
+  /** V8 compares only the length of a script with its cached data. */
+  readonly hash: string
+  /** Undefined for the last script, which has all client commands. */
+  readonly commands: readonly string[] | undefined
+}[]
 
-/** The value of the bundle's script; see scripts/bundle-client.ts. */
+/** The value of a script. */
 type Bundle = (
   load: NodeJS.Require,
   meta: Pick<ImportMeta, 'url' | 'filename' | 'dirname'>,
@@ -34,18 +40,19 @@ function openCache(): CodeCache | undefined {
 }
 
 /** Each command runs other functions, and so does its help. */
-function cacheNameOf(args: readonly string[]): string {
+function cacheNameOf(hash: string, args: readonly string[]): string {
   const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args
   const isHelp = own.includes('--help') || own.includes('-h')
-  return [clientBundle.hash, process.version, process.arch, isHelp ? 'help' : args[0]].join('-')
+  return [hash, process.version, process.arch, isHelp ? 'help' : args[0]].join('-')
 }
 
 async function main(args: readonly string[]): Promise<number> {
-  const filename = join(__dirname, clientBundle.file)
+  const { file, hash } = clientScripts.find(({ commands }) => commands?.includes(args[0]!) ?? true)!
+  const filename = join(__dirname, file)
   const cache = openCache()
-  const cacheName = cacheNameOf(args)
+  const cacheName = cacheNameOf(hash, args)
   const cachedData = cache?.read(cacheName)
-  // The bundle is ASCII, which Node reads fastest as Latin-1.
+  // The script is ASCII, which Node reads fastest as Latin-1.
   const script = new Script(readFileSync(filename, 'latin1'), { filename, cachedData })
   const meta = {
     filename,

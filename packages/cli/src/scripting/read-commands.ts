@@ -1,4 +1,5 @@
 /** `quorate get`, `ls` and `stat`. Each run has a new session, so only a linearizable read is sure to see the previous run's write. */
+import { isatty } from 'node:tty'
 import { ZooKeeperError } from '@quorate/client'
 import { dataFields, statFields } from '@quorate/client/node/json-fields'
 import { printableJson } from '@quorate/log/tools/printable-text'
@@ -40,7 +41,7 @@ With --json, it prints the Stat and either "value" or "valueBase64".`,
       output.line(
         printableJson({ path, ...dataFields(read.value, 'value'), ...statFields(read.stat) }),
       )
-    else if (process.stdout.isTTY) output.line(terminalText(value))
+    else if (isatty(1)) output.line(terminalText(value))
     else writeOutput(value)
   },
 )

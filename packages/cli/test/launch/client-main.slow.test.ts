@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { globSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { after, it } from 'node:test'
+import { startEnsemble } from '@quorate/testkit'
 import { QuorateProgram, startQuorate } from '../../../../harness/quorate-server.ts'
 import { repositoryRoot } from '../../../../harness/repository.ts'
 import { scratchFolder } from '../scratch-folder.ts'
@@ -12,21 +13,23 @@ const server = await startQuorate()
 after(() => server.dispose())
 
 const launcher = join(repositoryRoot, 'packages/cli/bin/quorate')
-const bundle = join(repositoryRoot, 'packages/cli/dist/bundle/client-commands.cjs')
+const bundle = join(repositoryRoot, 'packages/cli/dist/bundle')
 
 const observer = join(scratch, 'observer.cjs')
 writeFileSync(
   observer,
   `const vm = require('node:vm')
   let isCached = false
+  let scriptBytes = 0
   vm.Script = class extends vm.Script {
     constructor(code, options) {
       super(code, options)
+      scriptBytes += code.length
       isCached = this.cachedDataRejected === false
     }
   }
   process.on('exit', () => {
-    const report = { isCached, files: Object.keys(require.cache), builtins: process.moduleLoadList }
+    const report = { isCached, scriptBytes, files: Object.keys(require.cache), builtins: process.moduleLoadList }
     require('node:fs').writeFileSync(process.env.REPORT, JSON.stringify(report))
   })`,
 )
@@ -34,6 +37,7 @@ const observed = new QuorateProgram([process.execPath, '--require', observer, la
 
 interface Report {
   readonly isCached: boolean
+  readonly scriptBytes: number
   readonly files: readonly string[]
   readonly builtins: readonly string[]
 }
@@ -57,11 +61,19 @@ function assertLoadsOnlyBundle({ files }: Report, line: string): void {
   )
 }
 
-it('has a client bundle without the server, of at most 1.6 MB', () => {
-  const code = readFileSync(bundle, 'utf8')
-  assert.match(code, /\/\/ packages\/client\/src\//)
-  assert.doesNotMatch(code, /\/\/ packages\/(?:replica|simulator|cluster)\/src\//)
-  assert.ok(code.length < 1_600_000, `${code.length} bytes`)
+it('has none of the server in the scripts of the client commands', () => {
+  for (const name of ['nodes', 'lock', 'status', 'all']) {
+    const code = readFileSync(join(bundle, `client-${name}.cjs`), 'utf8')
+    assert.ok(code.includes('"packages/client/src/'), name)
+    assert.ok(!/"packages\/(?:replica|simulator|cluster)\/src\//.test(code), name)
+  }
+})
+
+it('loads at most 0.8 MB of code for get, set, lock and status', async () => {
+  for (const line of ['get /', 'set / 1', 'lock /size -- true', 'status']) {
+    const { scriptBytes } = await run(line, newCache())
+    assert.ok(scriptBytes > 0 && scriptBytes <= 800_000, `${line}: ${scriptBytes} bytes`)
+  }
 })
 
 it('runs plaintext commands without the main bundle, libraries, TLS, crypto or HTTP', async () => {
@@ -87,6 +99,13 @@ it('runs plaintext commands without the main bundle, libraries, TLS, crypto or H
       line,
     )
   }
+})
+
+it('shows the status of an ensemble, with its autopilot, without loading a library', async (t) => {
+  const ensemble = await startEnsemble(2, { settings: { '4lw.commands.whitelist': '*' } })
+  t.after(() => ensemble[Symbol.asyncDispose]())
+  const line = `status --server ${ensemble.connectString}`
+  assertLoadsOnlyBundle(await run(line, newCache()), line)
 })
 
 it('has every other command that the launcher lists in the client bundle', async () => {
