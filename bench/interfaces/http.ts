@@ -35,7 +35,7 @@ interface Load {
 }
 
 const agent = new Agent({ keepAlive: true })
-/** The first runs of a load warm the server, and the median leaves them out. */
+/** The first runs of a load are slow, because the server is still compiling its code. */
 const loadRepetitions = 7
 
 const range = (query: object, expected: string): Call => ({

@@ -35,6 +35,8 @@ const slowSyncMs = 5
  * because the server must keep reading session heartbeats.
  */
 export class SyncPolicy {
+  /** The HTTP requests in flight. Those of one user share a connection, but each is a client of its own. */
+  httpRequestCount = 0
   #lastSyncMs = 0
   #isProbed = false
   readonly #connectionCount: () => number
@@ -54,6 +56,7 @@ export class SyncPolicy {
 
   choose(): SyncMode {
     if (this.#isProbed || this.#lastSyncMs > slowSyncMs) return 'threaded'
-    return this.#connectionCount() <= connectionsWithoutOtherWork ? 'blocking' : 'threaded'
+    const clientCount = Math.max(this.#connectionCount(), this.httpRequestCount)
+    return clientCount <= connectionsWithoutOtherWork ? 'blocking' : 'threaded'
   }
 }

@@ -14,3 +14,11 @@ it('syncs block the loop only with few connections and a quick disk', () => {
   policy.recordSync(0.3)
   assert.equal(policy.choose(), 'blocking')
 })
+
+it('counts HTTP requests in flight as clients, although they share a connection', () => {
+  const policy = new SyncPolicy(() => 1)
+  policy.httpRequestCount = 1
+  assert.equal(policy.choose(), 'blocking')
+  policy.httpRequestCount = 32
+  assert.equal(policy.choose(), 'threaded')
+})

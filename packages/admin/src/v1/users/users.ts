@@ -56,15 +56,19 @@ export class Users {
   }
 
   async #serve<T>(job: () => Promise<T>): Promise<T> {
-    await this.#context.requireParts().core.snapshots.catchUp()
+    const { snapshots, syncPolicy } = this.#context.requireParts().core
+    await snapshots.catchUp()
     if (this.#context.server()?.mode === undefined) {
       const message = 'This server is not serving clients. Retry, or use another server.'
       throw treeError('UNAVAILABLE', message)
     }
+    syncPolicy.httpRequestCount++
     try {
       return await job()
     } catch (error) {
       throw translateError(error)
+    } finally {
+      syncPolicy.httpRequestCount--
     }
   }
 }
