@@ -153,6 +153,11 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
     return this.#table.size
   }
 
+  /** For use by other recipes: a number that increases whenever the cached nodes change. */
+  get revision(): number {
+    return this.#table.revision
+  }
+
   /**
    * Resolves when the first load completes.
    * @throws ZooKeeperError if the nodes cannot be watched or read, or `ConnectionLoss` if a new client reaches no server. In that case

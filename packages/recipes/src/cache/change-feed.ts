@@ -23,6 +23,11 @@ export class ChangeFeed<V> implements CacheChanges<V> {
     this.#closed = closed
   }
 
+  /** Whether no change is waiting to be read. */
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0
+  }
+
   /** @param wasThere whether there was a node before, valid or not */
   push(change: CacheChange<V>, wasThere: boolean): void {
     if (this.#readers.hasEnded || this.#readers.offer(change)) return

@@ -51,6 +51,8 @@ export class TableNode<V> implements CachedNode<V> {
 export type NodeStat = Pick<Stat, 'version' | 'czxid' | 'mzxid' | 'mtime' | 'ephemeralOwner'>
 
 export class NodeTable<V> {
+  /** Increases with every change. */
+  revision = 0
   readonly #nodesByPath = new Map<string, TableNode<V>>()
   readonly #childrenByParent = new Map<string, Set<string>>()
 
@@ -71,10 +73,12 @@ export class NodeTable<V> {
       else siblings.add(path)
     }
     this.#nodesByPath.set(path, node)
+    this.revision++
   }
 
   remove(path: string): void {
     if (!this.#nodesByPath.delete(path)) return
+    this.revision++
     const parent = parentOf(path)
     const siblings = this.#childrenByParent.get(parent)
     siblings?.delete(path)

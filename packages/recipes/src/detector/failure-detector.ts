@@ -12,6 +12,7 @@ import type { Alarm, CallOptions, Clock } from '@quorate/client/core'
 import { childPath } from '@quorate/client/nodes/subtree'
 import { lenientText } from '@quorate/client/codecs/value-codec'
 import { cache, type Cache } from '../cache/cache.ts'
+import type { ChangeFeed } from '../cache/change-feed.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { nameOf } from '../foundation/container.ts'
 import { Feed } from '../foundation/feed.ts'
@@ -139,8 +140,12 @@ export class FailureDetector implements AsyncDisposable {
 
   async #follow(): Promise<void> {
     try {
-      for await (const { type, path } of this.#cache.changes({ initial: true }))
+      const changes = this.#cache.changes({ initial: true }) as ChangeFeed<string>
+      for await (const { type, path } of changes) {
         if (path !== this.path) this.#onChange(type, nameOf(path))
+        // An evaluation visits every member, so changes that arrive together share one.
+        if (changes.isEmpty || this.#wasPaused) this.#evaluate()
+      }
       this.#feed.end()
     } catch (error) {
       this.#error = error
@@ -160,7 +165,6 @@ export class FailureDetector implements AsyncDisposable {
       known.arrivals.heard(nowMs)
       known.isLate = false
     }
-    this.#evaluate()
   }
 
   /** Called when the session's state changes. Heartbeats missed while disconnected do not count against any member. */
@@ -196,9 +200,10 @@ export class FailureDetector implements AsyncDisposable {
 
   #publish(): void {
     const before = this.#feed.value
-    const now = new Map([...this.#membersById].map(([id, { status }]) => [id, status]))
-    const isSame = now.size === before.size && [...now].every(([id, to]) => before.get(id) === to)
-    if (!isSame) this.#feed.publish(now)
+    let isSame = this.#membersById.size === before.size
+    for (const [id, { status }] of this.#membersById) isSame &&= before.get(id) === status
+    if (!isSame)
+      this.#feed.publish(new Map([...this.#membersById].map(([id, { status }]) => [id, status])))
   }
 
   /** Sets the timer for when the next member would become suspected. */
@@ -208,10 +213,11 @@ export class FailureDetector implements AsyncDisposable {
     this.#alarm?.cancel()
     this.#alarm = undefined
     this.#alarmAtMs = Infinity
-    const times = [...this.#membersById.values()]
-      .filter(({ status }) => status === 'alive')
-      .map(({ arrivals }) => arrivals.reachesAtMs(this.#threshold) ?? Infinity)
-    const dueAtMs = Math.max(nowMs, Math.min(...times))
+    let firstAtMs = Infinity
+    for (const { status, arrivals } of this.#membersById.values())
+      if (status === 'alive')
+        firstAtMs = Math.min(firstAtMs, arrivals.reachesAtMs(this.#threshold) ?? Infinity)
+    const dueAtMs = Math.max(nowMs, firstAtMs)
     if (dueAtMs === Infinity || this.#zk.state !== 'connected') return
     this.#alarmAtMs = Math.min(dueAtMs, nowMs + checkIntervalMs)
     this.#alarm = this.#clock.wakeAfter(this.#alarmAtMs - nowMs, () => {

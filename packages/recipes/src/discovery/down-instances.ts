@@ -39,9 +39,12 @@ export class DownInstances {
     else errors.count++
   }
 
-  isDown(id: string): boolean {
+  /** The ids of the instances that are skipped now. */
+  ids(): ReadonlySet<string> {
     this.#forget()
-    return (this.#errorsById.get(id)?.count ?? 0) >= this.#errorsMax
+    const ids = new Set<string>()
+    for (const [id, { count }] of this.#errorsById) if (count >= this.#errorsMax) ids.add(id)
+    return ids
   }
 
   #forget(): void {

@@ -11,7 +11,7 @@ import { RecipeError } from '../foundation/recipe-error.ts'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import { DownInstances, type DownPolicy } from './down-instances.ts'
 import type { ServiceInstance } from './service-instance.ts'
-import { type Strategy, type StrategyChoice, strategyOf } from './strategy.ts'
+import { type Candidate, type Strategy, type StrategyChoice, strategyOf } from './strategy.ts'
 
 /** Options of a {@link ServiceProvider}. */
 export interface ProviderOptions<P> {
@@ -37,6 +37,8 @@ export class ServiceProvider<P>
   readonly #down: DownInstances
   readonly #filter: (instance: ServiceInstance<P>) => boolean
   readonly #inFlightById = new Map<string, number>()
+  /** The candidates as of a revision of the cache, ordered by id. */
+  #sorted: { readonly revision: number; readonly candidates: readonly Candidate<P>[] } | undefined
 
   constructor(
     name: string,
@@ -66,7 +68,7 @@ export class ServiceProvider<P>
    * omitted.
    */
   get instances(): readonly ServiceInstance<P>[] {
-    return Array.from(this.#cache.nodes(), ({ value }) => value).toSorted(byId)
+    return this.#candidates.map(({ instance }) => instance)
   }
 
   /**
@@ -74,18 +76,18 @@ export class ServiceProvider<P>
    * @throws RecipeError NoInstance if none is available
    */
   next(): ServiceInstance<P> {
-    const eligible = this.instances.filter((instance) => instance.enabled && this.#filter(instance))
+    const eligible = this.#candidates.filter(
+      ({ instance }) => instance.enabled && this.#filter(instance),
+    )
     if (eligible.length === 0)
       throw new RecipeError('NoInstance', {
         path: this.#cache.path,
         message: `No instance of ${this.name} is available (${this.instances.length} registered). Await ready() first, and check whether instances are disabled or filtered out.`,
       })
-    const working = eligible.filter(({ id }) => !this.#down.isDown(id))
-    const candidates = (working.length > 0 ? working : eligible).map((instance) => ({
-      instance,
-      inFlightCount: this.#inFlightById.get(instance.id) ?? 0,
-    }))
-    return this.#strategy(candidates)
+    const down = this.#down.ids()
+    const working =
+      down.size === 0 ? eligible : eligible.filter(({ instance }) => !down.has(instance.id))
+    return this.#strategy(working.length > 0 ? working : eligible)
   }
 
   /**
@@ -134,10 +136,28 @@ export class ServiceProvider<P>
     await this.close()
   }
 
+  get #candidates(): readonly Candidate<P>[] {
+    const { revision } = this.#cache
+    if (this.#sorted?.revision !== revision) {
+      const instances = Array.from(this.#cache.nodes(), ({ value }) => value).toSorted(byId)
+      this.#sorted = { revision, candidates: instances.map((it) => this.#candidateOf(it)) }
+    }
+    return this.#sorted.candidates
+  }
+
+  #candidateOf(instance: ServiceInstance<P>): Candidate<P> {
+    return { instance, inFlightCount: this.#inFlightById.get(instance.id) ?? 0 }
+  }
+
   #count(id: string, by: 1 | -1): void {
     const count = (this.#inFlightById.get(id) ?? 0) + by
     if (count === 0) this.#inFlightById.delete(id)
     else this.#inFlightById.set(id, count)
+    if (this.#sorted === undefined) return
+    const { revision, candidates } = this.#sorted
+    const recount = (it: Candidate<P>): Candidate<P> =>
+      it.instance.id === id ? this.#candidateOf(it.instance) : it
+    this.#sorted = { revision, candidates: candidates.map(recount) }
   }
 }
 

@@ -41,8 +41,7 @@ export function strategyOf<P>(choice: StrategyChoice<P>, random: Random): Strate
 function roundRobin<P>(): Strategy<P> {
   let last: string | undefined
   return (candidates) => {
-    const ids = candidates.map(({ instance }) => instance.id)
-    const at = last === undefined ? 0 : ids.findIndex((id) => id > last!)
+    const at = last === undefined ? 0 : candidates.findIndex(({ instance }) => instance.id > last!)
     const { instance } = candidates[Math.max(0, at)]!
     last = instance.id
     return instance

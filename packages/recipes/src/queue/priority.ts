@@ -5,6 +5,8 @@ import { compareSequence, parseSequenced } from '../foundation/sequence.ts'
 
 const priorityDefault = 100
 const priorityMax = 999
+const priorityPattern = /^entry-\d{3}-/
+const kindLength = 'entry-000-'.length
 
 /** @throws ZooKeeperError BadArguments */
 export function priorityName(path: string, priority: number = priorityDefault): string {
@@ -20,11 +22,11 @@ export function orderByPriority(
   names: readonly string[],
   czxidByName?: CzxidByName,
 ): readonly string[] {
-  const items = names.flatMap((name) => {
-    const kind = /^entry-\d{3}-/.exec(name)?.[0]
-    const item = kind === undefined ? undefined : parseSequenced(name, [kind])
-    return item === undefined ? [] : [item]
-  })
+  const items = names
+    .map((name) =>
+      priorityPattern.test(name) ? parseSequenced(name, [name.slice(0, kindLength)]) : undefined,
+    )
+    .filter((item) => item !== undefined)
   const oldestFirst =
     czxidByName === undefined
       ? items.toSorted((a, b) => compareSequence(a.sequence, b.sequence))
