@@ -19,7 +19,7 @@ export type CzxidByName = ReadonlyMap<string, Zxid>
 
 const sequenceMax = 0x7fff_ffff
 /** Stays well below the client's limit of calls in flight. */
-const readsInFlightMax = 64
+export const readsInFlightMax = 64
 
 /** Whether a server may give the same number to another child of the same parent. */
 export function mayRepeat(sequence: number): boolean {

@@ -16,8 +16,11 @@ import { codeOf, isTransient, pauseBeforeRetry, refusalOf } from './outcome.ts'
 import { recheck } from './rechecks.ts'
 
 export interface DeletionListener {
-  /** The node was deleted, or does not exist. */
-  deleted(): void
+  /**
+   * The node was deleted, or does not exist.
+   * @param isSeen whether the client's zxid includes the deletion, so that it reads no earlier state even on another server
+   */
+  deleted(isSeen: boolean): void
   /** The node's state is unknown, because the watch could not be set or the session has ended. */
   failed(error: unknown): void
 }
@@ -76,8 +79,8 @@ class DeletionWatches {
 
   async #arm(path: string, watched: Watched): Promise<void> {
     watched.isArmed = true
-    const watch = ({ type }: Change): void => {
-      if (type === 'nodeDeleted') this.#notifyDeleted(path, watched)
+    const watch = ({ type, zxid }: Change): void => {
+      if (type === 'nodeDeleted') this.#notifyDeleted(path, watched, zxid !== undefined)
       // A child was created or deleted (never the case for an ephemeral node). That event consumed the watch, so set it again.
       else this.#armAgain(path, watched)
     }
@@ -98,9 +101,9 @@ class DeletionWatches {
     else if (this.#watchedByPath.get(path) === watched) void this.#arm(path, watched)
   }
 
-  #notifyDeleted(path: string, watched: Watched): void {
+  #notifyDeleted(path: string, watched: Watched, isSeen = true): void {
     this.#forget(path, watched)
-    for (const waiter of watched.waiters) waiter.deleted()
+    for (const waiter of watched.waiters) waiter.deleted(isSeen)
   }
 
   #fail(path: string, watched: Watched, error: unknown): void {

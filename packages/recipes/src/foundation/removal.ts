@@ -68,8 +68,7 @@ export function removeNodeIf(
   removal: Removal = { name: path },
 ): Promise<void> {
   return persist(zk, removal, async (call) => {
-    await zk.sync(path, call)
-    const stat = await zk.exists(path, call)
+    const [, stat] = await Promise.all([zk.sync(path, call), zk.exists(path, call)])
     if (stat !== null && isOurs(stat)) await zk.delete(path, call)
   })
 }

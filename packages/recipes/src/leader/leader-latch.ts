@@ -88,6 +88,8 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   #joined: Promise<void> | undefined
   /** The name prefix of the latch's latest node. */
   #prefix: string | undefined
+  /** The node with that prefix, once its create has been answered. */
+  #node: OwnNode | undefined
   #hasRun = false
   /** The error that ended the latch. */
   #failure: unknown
@@ -165,7 +167,8 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
 
   /** Reads the current leader from the server. Returns undefined if there are no participants. */
   async leader(options: CallOptions = {}): Promise<Contender | undefined> {
-    return (await this.participants(options))[0]
+    using limit = this.#limit('leader', options)
+    return (await contendersOf(this.#client, this.path, lockKinds, limit, 1))[0]
   }
 
   /** Leaves the election. Resolves when the latch's node is deleted or its session has ended. */
@@ -173,7 +176,8 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     this.#closing.abort()
     await this.#running?.catch(() => {})
     // Delete the node, whether it was leading, waiting, or created by a call that was just aborted.
-    if (this.#prefix !== undefined && sessionOf(this.#client) !== undefined)
+    if (this.#node !== undefined) await this.#node.remove().catch(() => {})
+    else if (this.#prefix !== undefined && sessionOf(this.#client) !== undefined)
       await removeProtected(this.#client, this.path, this.#prefix)
     this.#end()
   }
@@ -210,6 +214,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
           if (this.#hasRun) setbacks.gaveUp(error)
           // The failed attempt removes its own node.
           this.#prefix = undefined
+          this.#node = undefined
           return error
         }
         await pause(this.#client, setbacks.failed(error), limit.signal)
@@ -222,6 +227,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
    * @returns the node, if it has survived the loss. Otherwise it is removed.
    */
   async #lead(node: OwnNode, limit: Limit): Promise<OwnNode | undefined> {
+    this.#node = node
     node.hold(this.#options.lossPolicy)
     const resigned = abortSource()
     const leadership = new HeldLock(this.#zk, node, () => {
@@ -247,11 +253,17 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     return {
       parent: this.path,
       name: latchKind,
-      prefixOf: (uuid) => (this.#prefix = curatorPrefix(uuid)),
+      prefixOf: (uuid) => {
+        this.#node = undefined
+        return (this.#prefix = curatorPrefix(uuid))
+      },
       value,
       kinds: lockKinds,
       waitsFor: () => true,
-      onQueued,
+      onQueued: (node) => {
+        this.#node = node
+        onQueued()
+      },
       onListed: () => void (this.#hasRun = true),
     }
   }

@@ -3,14 +3,17 @@
  *
  * 1. A node is at the front when no earlier node blocks it. It stays there as long as it exists, because later nodes have greater numbers,
  *    or greater czxids once the numbers have run out.
- * 2. Each waiter watches only the nearest earlier node that blocks it, so a release does not wake the whole queue.
+ * 2. Each waiter watches only the two nearest earlier nodes that block it, so a release does not wake the whole queue.
  * 3. A waiter that gives up, for any reason, deletes its node. If its node is deleted by another client, or lost with a session that is
  *    then renewed, it creates a new one at the end of the queue.
+ * 4. A waiter lists the queue when either of those nodes is deleted. If that leaves one, the waiter is at the front as soon as that one is
+ *    deleted too, so no listing delays the handover. The exception is a write lock, which may leave a read lock in its position.
  *
  * Local reads suffice, because a listing made after the waiter's own create shows every earlier node.
  */
 import type { Zxid } from '@quorate/client/core'
 import { childPath } from '@quorate/client/nodes/subtree'
+import * as LockTimes from '@quorate/client/session/lock-times'
 import { codeProbe, isSimulated } from '@quorate/protocol/platform/code-probes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
@@ -19,15 +22,18 @@ import {
   inheritedCzxid,
   needsCzxids,
   readCzxids,
+  readsInFlightMax,
   sortByCzxid,
 } from '../foundation/creation-order.ts'
-import { untilDeleted } from '../foundation/deletion-watches.ts'
+import { onDeleted, untilDeleted } from '../foundation/deletion-watches.ts'
 import type { Limit } from '../foundation/limit.ts'
+import { createListed, type ListedNode } from '../foundation/listed-node.ts'
 import { isSessionOver } from '../foundation/outcome.ts'
-import { OwnNode, underlyingError } from '../foundation/own-node.ts'
+import { type OwnNode, underlyingError } from '../foundation/own-node.ts'
 import type { ProtectedNode } from '../foundation/protected-create.ts'
 import { isLockLost, RecipeError } from '../foundation/recipe-error.ts'
 import { type Sequenced, sortSequenced } from '../foundation/sequence.ts'
+import { mayBeDowngraded } from './lock-names.ts'
 import { inQueueOrder } from './lock-queue.ts'
 
 export interface Place extends ProtectedNode {
@@ -36,7 +42,7 @@ export interface Place extends ProtectedNode {
   /** Whether an earlier node of this kind blocks this one. */
   waitsFor(kind: string): boolean
   /** Called each time the contender's node has been created. */
-  readonly onQueued?: () => void
+  readonly onQueued?: (node: OwnNode) => void
   /** Called each time the contender has read the queue, which shows that it has the access that it needs. */
   readonly onListed?: () => void
   /** Waits until the queue may have advanced. Default: until the blocking node is deleted. */
@@ -62,19 +68,20 @@ export function idValue({ world }: BytesClient, id: string | undefined): Uint8Ar
  * @throws ZooKeeperError, or the limit's error
  */
 export async function reachFront(zk: BytesClient, place: Place, limit: Limit): Promise<OwnNode> {
-  const { untilMoved = (path, part) => untilDeleted(zk, path, part) } = place
   for (;;) {
-    const node = await OwnNode.create(zk, place, limit)
-    place.onQueued?.()
-    const view = new WaiterView(node, place)
+    const listed = await createListed(zk, place, limit)
+    const { node } = listed
+    place.onQueued?.(node)
+    const view = new WaiterView(listed, place)
     try {
+      using part = limit.within(node.lost, () => node.lost.reason)
       for (;;) {
-        using part = limit.within(node.lost, () => node.lost.reason)
-        const blocker = await view.blocker(part)
+        const blockers = await view.blockers(part)
         place.onListed?.()
-        if (blocker === undefined) return node
-        await untilMoved(childPath(place.parent, blocker.name), part)
+        if (blockers.length === 0 || (await view.untilMoved(blockers, part))) break
       }
+      await node.confirm(part)
+      return node
     } catch (thrown) {
       const error = underlyingError(thrown)
       node.abandon()
@@ -92,9 +99,13 @@ export async function takeFront(
   place: Place,
   limit: Limit,
 ): Promise<OwnNode | undefined> {
-  const node = await OwnNode.create(zk, place, limit)
+  const listed = await createListed(zk, place, limit)
+  const { node } = listed
   try {
-    if ((await new WaiterView(node, place).blocker(limit)) === undefined) return node
+    if ((await new WaiterView(listed, place).blockers(limit)).length === 0) {
+      await node.confirm(limit)
+      return node
+    }
     await limit.join(node.remove())
     return undefined
   } catch (thrown) {
@@ -105,21 +116,27 @@ export async function takeFront(
   }
 }
 
-/** All contenders, in queue order. */
+/** The contenders in queue order, up to `countMax` of them. */
 export async function contendersOf(
   zk: BytesClient,
   parent: string,
   kinds: readonly string[],
   limit: Limit,
+  countMax: number = Infinity,
 ): Promise<readonly Contender[]> {
   const contenders: Contender[] = []
   const names = await childrenOf(zk, parent, limit)
   const queue = await limit.resultOf(inQueueOrder(zk, parent, names, kinds, limit.call))
-  for (const { name } of queue) {
+  const read = async ({ name }: Sequenced): Promise<Contender | undefined> => {
     const path = childPath(parent, name)
     const data = await limit.ifExists(zk.get(path, limit.call))
-    if (data === undefined) continue
-    contenders.push({ path, id: data === null ? '' : utf8Decode(data, 0, data.length) })
+    if (data === undefined) return undefined
+    return { path, id: data === null ? '' : utf8Decode(data, 0, data.length) }
+  }
+  for (let at = 0; at < queue.length && contenders.length < countMax;) {
+    const batch = queue.slice(at, at + Math.min(readsInFlightMax, countMax - contenders.length))
+    at += batch.length
+    contenders.push(...(await Promise.all(batch.map(read))).filter((it) => it !== undefined))
   }
   return contenders
 }
@@ -130,16 +147,19 @@ class WaiterView {
   readonly #place: Place
   /** Names contain a random id, so a name's czxid never changes. */
   readonly #czxidByName = new Map<string, Zxid>()
+  /** The listing that was sent with the create, until it has been used. */
+  #names: ListedNode['names'] | undefined
   /** The first listing, which contains every node that is older than the waiter's. */
   #firstListing: readonly Sequenced[] | undefined
 
-  constructor(node: OwnNode, place: Place) {
+  constructor({ node, names }: ListedNode, place: Place) {
     this.#node = node
+    this.#names = names
     this.#place = place
   }
 
-  /** The nearest earlier node that blocks the waiter. @throws RecipeError LockLost if the waiter's node is gone */
-  async blocker(limit: Limit): Promise<Sequenced | undefined> {
+  /** The earlier nodes that block the waiter, oldest first. @throws RecipeError LockLost if the waiter's node is gone */
+  async blockers(limit: Limit): Promise<readonly Sequenced[]> {
     const node = this.#node
     const queue = await this.#read(limit)
     const own = queue.findIndex(({ name }) => name === node.name)
@@ -149,9 +169,38 @@ class WaiterView {
       throw new RecipeError('LockLost', { path: node.path, message })
     }
     if (isSimulated()) assertInvariant(queue[own]?.name === node.name, 'a waiter is in its queue')
-    const blocker = queue.slice(0, own).findLast(({ kind }) => this.#place.waitsFor(kind))
-    if (blocker === undefined) await node.confirm(limit)
-    return blocker
+    return queue.slice(0, own).filter(({ kind }) => this.#place.waitsFor(kind))
+  }
+
+  /**
+   * Waits until the queue may have advanced.
+   * @returns whether the waiter is then known to be at the front (invariant 4)
+   */
+  async untilMoved(blockers: readonly Sequenced[], limit: Limit): Promise<boolean> {
+    const { zk } = this.#node
+    const { parent, untilMoved = (path, part) => untilDeleted(zk, path, part) } = this.#place
+    const nearest = blockers.at(-1)!
+    const path = childPath(parent, nearest.name)
+    if (this.#place.untilMoved !== undefined || mayBeDowngraded(nearest.kind)) {
+      await untilMoved(path, limit)
+      return false
+    }
+    // After this time, the lock would begin with a shorter lease than its holder's heartbeats maintain.
+    const trustedUntilMs = limit.clock.nowMs() + zk.timeout * LockTimes.heartbeat
+    let isAtFront = false
+    await limit.wait((wake, failed) => {
+      const deleted = (isSeen: boolean): void => {
+        isAtFront = isSeen && blockers.length === 1
+        wake()
+      }
+      // The waiter does not depend on the second watch, and so ignores its failure.
+      const early = { deleted: wake, failed: () => {} }
+      return [
+        onDeleted(zk, path, { deleted, failed }),
+        ...blockers.slice(-2, -1).map(({ name }) => onDeleted(zk, childPath(parent, name), early)),
+      ]
+    })
+    return isAtFront && limit.clock.nowMs() < trustedUntilMs
   }
 
   /** The queue in order. Nodes after the waiter's may be omitted. */
@@ -159,7 +208,9 @@ class WaiterView {
     const { zk } = this.#node
     const { parent, kinds } = this.#place
     for (;;) {
-      const queue = sortSequenced(await childrenOf(zk, parent, limit), kinds)
+      const listed = (await this.#names) ?? (await childrenOf(zk, parent, limit))
+      this.#names = undefined
+      const queue = sortSequenced(listed, kinds)
       this.#firstListing ??= queue
       if (!needsCzxids(queue)) return queue
       const firstNames = new Set(this.#firstListing.map(({ name }) => name))

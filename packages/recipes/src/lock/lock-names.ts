@@ -26,6 +26,11 @@ export const lockKinds: readonly string[] = [
 
 const readerKinds: readonly string[] = ['__READ__', '__rlock__']
 
+/** Whether a node of this kind may be replaced by a read lock in the same position. */
+export function mayBeDowngraded(kind: string): boolean {
+  return kind === '__WRIT__' || kind === '__lock__'
+}
+
 const prefixes = {
   curator: curatorPrefix,
   kazoo: (uuid: string): string => uuid.replaceAll('-', ''),

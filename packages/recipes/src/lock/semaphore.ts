@@ -13,9 +13,10 @@ import { ensureContainer } from '../foundation/container.ts'
 import { onDeleted } from '../foundation/deletion-watches.ts'
 import { checkReleased, waitsAt } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
+import { createListed } from '../foundation/listed-node.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { untilEvent } from '../foundation/rechecks.ts'
-import { OwnNode, underlyingError } from '../foundation/own-node.ts'
+import { type OwnNode, underlyingError } from '../foundation/own-node.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import { HeldLock } from './held-lock.ts'
 import { type Contender, contendersOf, idValue, reachFront } from './contenders.ts'
@@ -149,12 +150,11 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
     const value = idValue(this.#client, id)
     let lease: OwnNode | undefined
     try {
-      lease = await OwnNode.create(
-        this.#client,
-        { parent: this.#leases, name: leaseName, value },
-        limit,
-      )
-      if (await this.#isAdmitted(lease, turn, limit, waits)) {
+      const wanted = { parent: this.#leases, name: leaseName, value }
+      const { node, names } = await createListed(this.#client, wanted, limit)
+      lease = node
+      const isFree = ((await names)?.length ?? Infinity) <= this.leaseCount
+      if (isFree || (await this.#isAdmitted(lease, turn, limit, waits))) {
         await lease.confirm(limit)
         lease.hold(lossPolicy)
         return new HeldLock(this.#zk, lease)

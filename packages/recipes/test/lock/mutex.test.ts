@@ -211,7 +211,7 @@ describe('Mutex', { timeout: 60_000 }, () => {
     }
   })
 
-  it('wakes one of those who wait, and no others', async () => {
+  it('notifies only the next two waiters of a release', async () => {
     const mutex = new Mutex(await server.client(), '/mutex/herd')
     const held = await mutex.acquire()
     const waiters = []
@@ -232,7 +232,7 @@ describe('Mutex', { timeout: 60_000 }, () => {
     assert.deepEqual(first.told, [held.path])
     assert.deepEqual(
       others.map(({ told }) => told),
-      [[], [], [], []],
+      [[held.path], [], [], []],
     )
     await next.release()
     for (const { acquired } of others) await (await acquired).release()
