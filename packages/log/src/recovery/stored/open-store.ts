@@ -88,11 +88,10 @@ export class OpenStore {
   }
 }
 
-/** A plain object with the store's methods, so that some can be replaced. */
+/** A plain object with the store's methods, so that some can be replaced. A replaced `write` must not keep the batch. */
 export function delegatingStore(store: KeyValueStore): KeyValueStore {
   return {
-    // A replaced `write` may keep the batch.
-    copiesBatches: false,
+    copiesBatches: store.copiesBatches,
     get: (key) => store.get(key),
     scan: (range, limit) => store.scan(range, limit),
     prefetch: (keys, done) => store.prefetch(keys, done),
