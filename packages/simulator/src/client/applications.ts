@@ -105,7 +105,7 @@ export function createApplications(
       name: 'burst',
       count: asked.burstClientCount ?? 0,
       random: random.fork('burst clients'),
-      thinkMs: [2_000, 8_000],
+      thinkMs: [1_500, 4_000],
       create: (host, parts) => new BurstClient(host, parts),
     },
     {

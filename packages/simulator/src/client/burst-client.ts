@@ -38,8 +38,8 @@ export class BurstClient extends JobProcess {
   }
 
   async #burst(zk: ZooKeeper): Promise<void> {
-    if (this.#nodeCount === burstCountMax) return
     const path = await zk.create(`/${this.host.name}-${++this.#nodeCount}`, '')
+    if (this.#nodeCount > burstCountMax) return await zk.delete(path)
     const length = this.random.between(ordinaryWritesMax + 1, writeCountMax)
     if (this.random.chance(lossChance)) this.lossMs = this.random.below(lossMsMax)
     const writes = Array.from({ length }, (_, at) => zk.set(path, String(at)))
