@@ -6,7 +6,7 @@ import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 
 /** One pending request can keep this much memory alive. */
-const sharedBytes = 4_096
+const sharedBytes = 16_384
 const smallBytesMax = sharedBytes / 8
 
 export class RequestCopies {

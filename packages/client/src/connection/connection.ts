@@ -1,5 +1,5 @@
 /**
- * One established connection of a session. It assigns xids, batches the requests of one event-loop iteration into one socket write, and
+ * One established connection of a session. It assigns xids, batches the requests of one event-loop iteration into few socket writes, and
  * matches replies to requests.
  *
  * 1. Requests are written, and answered, in the order in which they are passed to `send`.
@@ -271,6 +271,7 @@ export class Connection implements FrameSink {
     if (this.#unflushedXid === noXid) this.#unflushedXid = xid
     if (this.#probeXid === noXid) this.#probeXid = xid
     if (call.operation.isWrite && this.reportsOutcomes) this.#prepareForLoss(call, xid, start)
+    if (this.#writer.position >= batchBytesMax) this.flush()
   }
 
   #nextXid({ tracedXid, operation }: Call): number {
@@ -525,8 +526,8 @@ export class Connection implements FrameSink {
     this.#unflushedXid = noXid
     const nowMs = this.#sending()
     if (this.#probeXid !== noXid && this.#probeAtMs === Infinity) this.#probeAtMs = nowMs
-    // The link takes ownership of the bytes. Copying a small batch is cheaper than allocating a new write buffer.
-    if (this.#writer.position <= copiedBytesMax) {
+    // The link takes ownership of the bytes. Copying a batch is cheaper than growing a new write buffer.
+    if (this.#writer.bytes.length <= keptBytesMax) {
       this.#link.send(this.#writer.copy())
       this.#writer.clear()
       return
@@ -543,5 +544,7 @@ const lengthBytes = 4
 const headerBytes = 12
 const pingFrame = concatBytes([8, Xid.ping, OpCode.ping].map((field) => encode(int, field)))
 const writerCapacity = 1024
-/** A batch of up to this many bytes is sent as a copy. */
-const copiedBytesMax = 512
+/** A batch of this size is sent at once, so that its buffer need not grow and the server can begin. */
+const batchBytesMax = 60_000
+/** A write buffer that a long request has grown beyond this size is not used again. */
+const keptBytesMax = 131_072

@@ -29,12 +29,12 @@ const answers = {
 }
 
 describe('pending calls', () => {
-  it('of a hundred thousand go out in one write, and are all answered', async () => {
+  it('of a hundred thousand go out in writes of 60 KB, and are all answered', async () => {
     const zk = await connected({})
     const writes = world.lastLink.writes.length
     const calls = Array.from({ length: 100_000 }, (_, i) => zk.get(`/${i}`))
     await world.settle()
-    assert.equal(world.lastLink.writes.length, writes + 1)
+    assert.equal(world.lastLink.writes.length, writes + 39)
     await serve(world, answers)
     assert.equal((await Promise.all(calls)).length, 100_000)
   })

@@ -7,6 +7,9 @@ import { type SessionId, sessionIdHigh, sessionIdLow } from '../txn/zxid.ts'
 /** Strings of up to this many code units are encoded in place. Longer ones are encoded once and copied, which saves a pass for their length. */
 const directTextLengthMax = 64
 
+/** Room for the short fields that follow a long value. Without it, the first of them would double the buffer and copy the value again. */
+const spareBytes = 128
+
 /** Supplies larger buffers to a writer, and takes back the ones that it has outgrown. */
 export interface BufferPool {
   /** @returns at least `length` bytes, of any content */
@@ -109,7 +112,7 @@ export class JuteWriter {
   #grow(length: number): number {
     const at = this.position
     const end = at + length
-    if (end > this.bytes.length) this.#enlarge(Math.max(2 * this.bytes.length, end))
+    if (end > this.bytes.length) this.#enlarge(Math.max(2 * this.bytes.length, end + spareBytes))
     this.position = end
     return at
   }
