@@ -14,6 +14,8 @@ const pieceLengthMax = 256 * 1_048_576
 const depthMax = 32
 /** Enough for an ACL of 1 MB. `JSON.parse` takes memory for each value, however short it is. */
 const pieceValueCountMax = 250_000
+/** The characters of a string that need no attention. */
+const plainText = /[^"\\\n]*/y
 
 export class JsonSplitter {
   /** The number of runs of consecutive list objects that were extracted from the document. */
@@ -33,6 +35,11 @@ export class JsonSplitter {
   *push(chunk: string): Generator<JsonPiece> {
     let start = 0
     for (let at = 0; at < chunk.length; at++) {
+      if (this.#isInString && !this.#isEscaped) {
+        plainText.lastIndex = at
+        plainText.test(chunk)
+        at = plainText.lastIndex
+      }
       const character = chunk[at]
       if (character === '\n') this.#line++
       if (this.#isEscaped) this.#isEscaped = false

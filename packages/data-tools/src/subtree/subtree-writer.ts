@@ -18,7 +18,11 @@ export const existingChoices = ['fail', 'skip', 'overwrite'] as const
 export type Existing = (typeof existingChoices)[number]
 type Options = CounterLimits & { readonly existing: Existing }
 
-const inFlightMax = 32
+/** Enough that each fsync of the server covers hundreds of writes. */
+const inFlightMax = 256
+/** Each overwrite also reads the present value, whose size is unknown. */
+const overwritesInFlightMax = 32
+const inFlightBytesMax = 16 * 1_048_576
 
 export class SubtreeWriter {
   createdCount = 0
@@ -34,6 +38,7 @@ export class SubtreeWriter {
   readonly #options: Options
   readonly #inFlight: Promise<void>[] = []
   readonly #finalAcls: { readonly path: string; readonly acl: readonly Acl[] }[] = []
+  #inFlightBytes = 0
   #ownId: Acl['id'] | undefined
 
   constructor(zk: Client, options: Options, isAuthenticated: boolean) {
@@ -47,7 +52,8 @@ export class SubtreeWriter {
     // A long value may take several requests, which the node's children must not overtake.
     const isLong =
       Boolean(node.version) && (node.data?.length ?? 0) > this.#options.requestBytesMax / 2
-    await this.#track(this.#put(node, await this.#prepare(node, hasChildren, isLong)))
+    const grant = await this.#prepare(node, hasChildren, isLong)
+    await this.#track(this.#put(node, grant), node.path.length + (node.data?.length ?? 0))
     if (isLong) await this.#inFlight.at(-1)
   }
 
@@ -116,13 +122,19 @@ export class SubtreeWriter {
     return isOpen ? undefined : { perms: needed | Perms.admin, id: await this.#identity() }
   }
 
-  async #track(work: Promise<void>): Promise<void> {
+  async #track(work: Promise<void>, bytes = 0): Promise<void> {
     // Replies can settle out of order, and a parent's error explains those of its children.
     const settled = Promise.allSettled([work, this.#inFlight.at(-1)])
+    this.#inFlightBytes += bytes
     this.#inFlight.push(
-      settled.then(([it]) => void (this.failure ??= 'reason' in it ? it.reason : undefined)),
+      settled.then(([it]) => {
+        this.failure ??= 'reason' in it ? it.reason : undefined
+        this.#inFlightBytes -= bytes
+      }),
     )
-    if (this.#inFlight.length >= inFlightMax) await this.#inFlight.shift()
+    const countMax = this.#options.existing === 'overwrite' ? overwritesInFlightMax : inFlightMax
+    while (this.#inFlight.length >= countMax || this.#inFlightBytes > inFlightBytesMax)
+      await this.#inFlight.shift()
   }
 
   async #put(node: ExportedNode, grant: Acl | undefined): Promise<void> {
