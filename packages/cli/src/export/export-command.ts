@@ -12,7 +12,7 @@ import {
   withSession,
 } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
-import type { TextOutput } from '../terminal/text-output.ts'
+import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 import { PrivateFile } from '../backup/private-file.ts'
 import { startProgress } from '../terminal/progress.ts'
 
@@ -59,14 +59,14 @@ async function work(
   output: TextOutput,
 ): Promise<void> {
   const file = options.file === undefined ? undefined : PrivateFile.beside(options.file)
-  const write = (line: string): void =>
-    file === undefined ? output.line(line) : file.write(`${line}\n`)
+  const lines = file === undefined ? output : new StandardOutput((bytes) => file.write(bytes))
   try {
     await withSession(options, messages, async (zk) => {
       const showsProgress = options.file !== undefined || !process.stdout.isTTY
       const reporter = { ...messages, startProgress: showsProgress ? startProgress : noProgress }
-      const count = await exportSubtree(zk, options, reporter, write)
-      if (options.file === undefined) return output.flush()
+      const count = await exportSubtree(zk, options, reporter, (line) => lines.line(line))
+      lines.flush()
+      if (options.file === undefined) return
       file?.publish(options.file)
       messages.say(`Exported ${counted(count, 'node')} to ${options.file}.`)
     })

@@ -44,7 +44,13 @@ const descriptor = 1
 const retryMs = 5
 
 export class StandardOutput implements TextOutput {
+  readonly #write: (bytes: Uint8Array) => void
   #text = ''
+
+  /** @param write redirects the output, for example to a file */
+  constructor(write: (bytes: Uint8Array) => void = writeOutput) {
+    this.#write = write
+  }
 
   line(text: string): void {
     this.#text += `${text}\n`
@@ -59,7 +65,7 @@ export class StandardOutput implements TextOutput {
   flush(): void {
     const bytes = Buffer.from(this.#text)
     this.#text = ''
-    writeOutput(bytes)
+    this.#write(bytes)
   }
 }
 

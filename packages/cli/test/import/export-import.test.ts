@@ -33,6 +33,10 @@ function imported(contents: string | Buffer, ...args: string[]): Promise<ToolRun
   return runTool(importCommand, [file, '--server', server.connectString, ...args])
 }
 
+function keyOf({ path }: { readonly path: string }): string {
+  return path.replaceAll('/', '\0')
+}
+
 describe('export and import', () => {
   it('reproduce the fixture: values, types, and ACLs that forbid creating children', async () => {
     assert.deepEqual((await imported(sample)).notices, [])
@@ -146,6 +150,29 @@ describe('export and import', () => {
     const args = ['--to', '/a/app', '--server', `${server.connectString}/new/root`]
     assert.deepEqual((await imported(sample, ...args)).notices, [])
     assert.deepEqual(await zk.children('/new/root/a'), ['app'])
+  })
+
+  it('export a wide and deep tree in order, also if the server refuses batched reads', async () => {
+    await using strict = await startServer({ settings: { 'multiRead.maxOps': '1' } })
+    const paths = ['/tree']
+    for (let at = 1; at < 1_500; at++) paths.push(`${paths[at < 600 ? 0 : at - 300]}/n${at}`)
+    const nodes = paths.map((path, at) => ({ path, data: 'x'.repeat(at % 100 === 1 ? 20_000 : 9) }))
+    const file = join(scratch, 'tree.json')
+    writeFileSync(
+      file,
+      JSON.stringify({ format: 'quorate-export', version: 3, root: '/tree', nodes }),
+    )
+    for (const { connectString } of [server, strict]) {
+      assert.equal((await runTool(importCommand, [file, '--server', connectString])).code, 0)
+      const { output } = await runTool(exportCommand, ['/tree', '--server', connectString])
+      assert.deepEqual(
+        (JSON.parse(output) as { nodes: typeof nodes }).nodes.map(({ path, data }) => ({
+          path,
+          data,
+        })),
+        nodes.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)),
+      )
+    }
   })
 
   it('never write a silently incomplete export', async () => {

@@ -20,6 +20,7 @@ const ownCapabilities =
   Capability.outcomes |
   Capability.refusals |
   Capability.nodeTypes |
+  Capability.nodeReads |
   Capability.childPages |
   Capability.subtreeDeletes |
   Capability.outcomeProofs |

@@ -10,8 +10,7 @@ export const permLetters: readonly (readonly [string, number])[] = [
 ]
 
 export function permsText(perms: number): string {
-  return permLetters
-    .filter(([, bit]) => (perms & bit) !== 0)
-    .map(([letter]) => letter)
-    .join('')
+  let text = ''
+  for (const [letter, bit] of permLetters) if ((perms & bit) !== 0) text += letter
+  return text
 }

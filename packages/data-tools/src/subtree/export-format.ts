@@ -10,7 +10,7 @@
  */
 import type { Acl, ZooKeeper } from '@quorate/client'
 import { dataFields } from '@quorate/client/node/json-fields'
-import { permsText } from '@quorate/client/nodes/perms-text'
+import { permLetters, permsText } from '@quorate/client/nodes/perms-text'
 import { printableJson } from '@quorate/log/tools/printable-text'
 import { ttlMax } from '@quorate/protocol/client/create-mode'
 import { checkedPath } from '@quorate/protocol/client/checked-path'
@@ -37,7 +37,6 @@ export interface ExportedNode {
 
 const nodeFields = ['path', 'data', 'dataBase64', 'type', 'ttl', 'version', 'sequence', 'acl']
 const allPerms = 31
-const permBits = Array.from({ length: 5 }, (_, at) => 1 << at)
 
 export function headLine(root: string): string {
   return `{"format":"${formatName}","version":${formatVersion},"root":${printableJson(root)},"nodes":[`
@@ -48,9 +47,10 @@ export function nodeToJson(node: ExportedNode): string {
   return printableJson({
     path,
     ...dataFields(data, 'data'),
-    ...(type !== 'persistent' && { type, ttl }),
-    ...(version !== 0 && { version }),
-    ...(sequence > 0 && { sequence }),
+    type: type === 'persistent' ? undefined : type,
+    ttl,
+    version: version === 0 ? undefined : version,
+    sequence: sequence > 0 ? sequence : undefined,
     acl: acl?.map(({ id, perms }) => ({
       scheme: id.scheme,
       id: id.id,
@@ -129,6 +129,7 @@ function aclEntryOf(value: unknown): Acl {
   if (typeof perms === 'number' && perms === (perms | 0)) return { perms, id: { scheme, id } }
   if (typeof perms !== 'string' || !/^[cdrwa]*$/.test(perms))
     throw new Error('"perms" must consist of the letters c, d, r, w and a')
-  const bits = permBits.filter((bit) => perms.includes(permsText(bit)))
-  return { perms: bits.reduce((sum, bit) => sum | bit, 0), id: { scheme, id } }
+  let bits = 0
+  for (const [letter, bit] of permLetters) if (perms.includes(letter)) bits |= bit
+  return { perms: bits, id: { scheme, id } }
 }

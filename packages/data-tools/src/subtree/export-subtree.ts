@@ -41,10 +41,12 @@ export async function exportSubtree(
   // A line is written when it is known whether a comma follows it.
   let line = headLine(root)
   try {
-    for await (const node of reader.nodes(root)) {
-      write(count === 0 ? line : `${line},`)
-      line = nodeToJson(node)
-      if (++count > nodeCountMax)
+    for await (const nodes of reader.nodes(root)) {
+      for (const node of nodes) {
+        write(count++ === 0 ? line : `${line},`)
+        line = nodeToJson(node)
+      }
+      if (count > nodeCountMax)
         throw new SubtreeError(
           'EXPORT_TOO_LARGE',
           `${root} has more than ${nodeCountMax} nodes. Export it in parts, or use "quorate backup".`,

@@ -128,8 +128,9 @@ export async function nodeExists(zk: Client, path: string): Promise<boolean> {
 }
 
 export function depthOf(path: string): number {
+  if (path === '/') return 0
   let depth = 0
-  for (let at = 0; at >= 0 && path !== '/'; at = path.indexOf('/', at + 1)) depth++
+  for (let at = 0; at >= 0; at = path.indexOf('/', at + 1)) depth++
   return depth
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { ChangeStatus } from '@quorate/protocol/client/change-records'
 import { emptySubtreePage } from '@quorate/protocol/client/subtree-records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Change } from '../../src/undo/history-pages.ts'
 import { type ChangePage, KeptPages } from '../../src/undo/kept-pages.ts'
 

@@ -57,6 +57,8 @@ export const Capability = {
   forgetting: 65_536,
   /** The client marks the writes of a burst, so the server may allow it more unanswered writes. See `bursts.ts`. */
   bursts: 131_072,
+  /** OpCode.getNode. */
+  nodeReads: 262_144,
 } as const
 
 /**

@@ -31,6 +31,7 @@ import type { Codec } from '../jute/codec.ts'
 import { JuteError } from '../jute/jute-error.ts'
 import type { JuteReader } from '../jute/jute-reader.ts'
 import type { JuteWriter } from '../jute/jute-writer.ts'
+import { getNodeResponse, type GetNodeResponse } from './node-type.ts'
 import { OpCode } from './op-code.ts'
 import type { Stat } from './stat.ts'
 
@@ -39,7 +40,7 @@ export type MultiOp =
   | ({ readonly type: 1 | 15 | 19 | 502 } & CreateRequest)
   | ({ readonly type: 21 } & CreateTtlRequest)
   | ({ readonly type: 2 | 13 | 501 | 505; readonly mark?: number } & PathVersionRequest)
-  | ({ readonly type: 503 } & PathLimitRequest)
+  | ({ readonly type: 503 | 611 } & PathLimitRequest)
   | ({ readonly type: 504 } & CheckStatRequest)
   | ({ readonly type: 5; readonly mark?: number } & SetDataRequest)
   | ({ readonly type: 4 | 8 } & PathWatchRequest)
@@ -52,6 +53,7 @@ export type MultiResult =
   | { readonly type: 5; readonly stat: Stat }
   | { readonly type: 4; readonly data: Uint8Array | null; readonly stat: Stat }
   | { readonly type: 8; readonly children: readonly string[] }
+  | ({ readonly type: 611 } & GetNodeResponse)
   | { readonly type: -1; readonly err: number }
 
 const requestCodecs = new Map<number, Codec<never>>([
@@ -69,6 +71,7 @@ const requestCodecs = new Map<number, Codec<never>>([
   [OpCode.removeRecursive, pathLimitRequest],
   [OpCode.checkStat, checkStatRequest],
   [OpCode.tryRemove, pathVersionRequest],
+  [OpCode.getNode, pathLimitRequest],
 ] as [number, Codec<never>][])
 
 const nothing: Codec<object> = { encode() {}, decode: () => ({}) }
@@ -87,6 +90,7 @@ const resultCodecs = new Map<number, Codec<never>>([
   [OpCode.removeRecursive, nothing],
   [OpCode.checkStat, nothing],
   [OpCode.tryRemove, nothing],
+  [OpCode.getNode, getNodeResponse],
 ] as [number, Codec<never>][])
 
 /** @throws JuteError JUTE_UNKNOWN_TYPE for an op that a multi cannot hold */
@@ -138,7 +142,7 @@ function sequence<T extends { readonly type: number }>(
         const done = reader.readBoolean()
         reader.readInt()
         if (done) return elements
-        elements.push({ ...codecOf(type).decode(reader), type })
+        elements.push(Object.assign(codecOf(type).decode(reader), { type }))
       }
     },
   }

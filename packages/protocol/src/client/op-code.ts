@@ -67,6 +67,8 @@ export const OpCode = {
   getSubtreeHistory: 609,
   /** An extension, only for clients that announced it: makes a subtree's earlier values unreadable. */
   forgetHistory: 610,
+  /** An extension, only for clients that announced it: a node's Stat, ACL, type and short value. A multiRead may contain it. */
+  getNode: 611,
   error: -1,
   createSession: -10,
   closeSession: -11,

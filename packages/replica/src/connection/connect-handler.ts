@@ -40,6 +40,7 @@ const ownCapabilities =
   Capability.outcomes |
   Capability.refusals |
   Capability.nodeTypes |
+  Capability.nodeReads |
   Capability.childPages |
   Capability.subtreeDeletes |
   Capability.outcomeProofs |
@@ -51,6 +52,7 @@ const basicCapabilities =
   Capability.linearizableReads |
   Capability.refusals |
   Capability.nodeTypes |
+  Capability.nodeReads |
   Capability.childPages |
   Capability.moves
 const journalCapabilities = Capability.changes | Capability.subtreeHistory | Capability.forgetting

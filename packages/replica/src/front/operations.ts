@@ -149,6 +149,7 @@ const rows: Readonly<Record<OpName, Row>> = {
   linearizableRead: { handler: 'linearizableRead', grant: 'each', capability: Capability.linearizableReads },
   outcomes: { ...upkeep, handler: 'outcomes', capability: Capability.outcomes },
   getNodeType: { ...onPath, use: 'read', capability: Capability.nodeTypes },
+  getNode: { ...onPath, paths: 'read', use: 'data', capability: Capability.nodeReads },
   getChildrenPage: { ...read, handler: 'childrenPage', scansStore: true, capability: Capability.childPages },
   deleteSubtree: { ...long, handler: 'deleteSubtree', grant: 'subtree', paths: 'first', use: 'read', scansStore: true, capability: Capability.subtreeDeletes },
   getHistory: { ...long, handler: 'history', paths: 'first', use: 'data', capability: Capability.changes },

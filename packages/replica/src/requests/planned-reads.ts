@@ -7,10 +7,12 @@
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { ChildFilter } from '@quorate/protocol/client/keeper-records'
 import { writeMultiHeader } from '@quorate/protocol/client/multi-records'
+import { getNodeTypeResponse } from '@quorate/protocol/client/node-type'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { statLength } from '@quorate/protocol/client/stat'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import type { JuteWriter } from '@quorate/protocol/jute/jute-writer'
+import { nodeTypeOf } from '@quorate/tree/node-type'
 import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
 import { nextOperation } from '@quorate/tree/prepare/write-request'
@@ -50,6 +52,8 @@ export interface ReadAccess {
   readonly isCongested: boolean
   /** The error with which the client's read of this node fails, or Ok. */
   readonly errorOf: (node: number) => number
+  /** Undefined unless the client has announced getNode. */
+  readonly writeAcl: ((node: number, out: JuteWriter) => void) | undefined
   /** Charges the client for nodes. */
   readonly visited: (count: number) => void
   /** Undefined unless the server offers Keeper's operations. */
@@ -116,7 +120,7 @@ export class PlannedReads {
   }
 
   writeMulti(reader: JuteReader, out: JuteWriter): number {
-    const { keeper, options } = this.#access
+    const { keeper, options, writeAcl } = this.#access
     const { operationsMax, payloadBytesMax } = multiReadLimits(
       options,
       keeper?.isKeeperClient === true,
@@ -125,8 +129,9 @@ export class PlannedReads {
     let bytes = 0
     let payloadBytes = 0
     for (let type; (type = nextOperation(reader)) !== undefined;) {
-      if (keeper === undefined && type !== OpCode.getData && type !== OpCode.getChildren)
-        throw unknownRead(type)
+      const isOrdinary = type === OpCode.getData || type === OpCode.getChildren
+      const isKnown = type === OpCode.getNode ? writeAcl : isOrdinary || keeper
+      if (isKnown === undefined) throw unknownRead(type)
       const request = new ReadRequest().read(type, reader)
       if (reads.length === operationsMax) return ErrorCode.BadArguments
       if (bytes > this.#bytesMax) return ErrorCode.SystemError
@@ -164,7 +169,8 @@ export class PlannedReads {
   }
 
   #plan(request: ReadRequest): PlannedRead {
-    const builtIn = this.#access.keeper?.builtInResult(request)
+    const builtIn =
+      request.type === OpCode.getNode ? undefined : this.#access.keeper?.builtInResult(request)
     if (builtIn !== undefined) return { request, node: absent, err: ErrorCode.Ok, builtIn }
     const node = this.#tree.znodes.find(request.bytes, request.pathStart, request.pathEnd)
     const err = this.#access.errorOf(node)
@@ -232,6 +238,8 @@ export class PlannedReads {
     if (builtIn !== undefined) return builtIn.length
     if (type === OpCode.exists) return statLength
     if (type === OpCode.getData) return 4 + Math.max(0, znodes.dataLength(node)) + statLength
+    if (type === OpCode.getNode)
+      return statLength + (znodes.dataLength(node) > request.limit ? 0 : znodes.dataLength(node))
     if (listed === undefined) {
       const bytes = this.#listBytesByNode.get(node) ?? znodes.childListBytesMin(node)
       this.#listBytesByNode.set(node, bytes)
@@ -250,6 +258,7 @@ export class PlannedReads {
     if (builtIn !== undefined) return out.writeBytes(builtIn)
     const { znodes } = this.#tree
     const { type, withStats, withData } = request
+    if (type === OpCode.getNode) return this.#writeNode(node, request.limit, out)
     if (listed !== undefined) {
       const offset = this.#nameOffset(type, node)
       writeEach(listed, out, (each) => out.writeBuffer(znodes.pathCopy(each).subarray(offset)))
@@ -259,6 +268,15 @@ export class PlannedReads {
     if (type !== OpCode.listWithData) return
     writeEach(withStats ? listed! : [], out, (each) => this.#writeStat(each, out))
     writeEach(withData ? listed! : [], out, (each) => znodes.writeData(each, out))
+  }
+
+  #writeNode(node: number, dataBytesMax: number, out: JuteWriter): void {
+    const { znodes } = this.#tree
+    this.#writeStat(node, out)
+    this.#access.writeAcl!(node, out)
+    getNodeTypeResponse.encode(out, nodeTypeOf(this.#tree, node))
+    if (znodes.dataLength(node) > dataBytesMax) out.writeBuffer(null)
+    else znodes.writeData(node, out)
   }
 
   #writeChildren({ bytes, pathStart, pathEnd }: ReadRequest, node: number, out: JuteWriter): void {

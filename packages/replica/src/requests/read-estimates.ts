@@ -50,7 +50,8 @@ export class ReadEstimates {
       const node = cache?.cachedNode(bytes, start, end) ?? znodes.find(bytes, start, end)
       if (node === absent) continue
       if (use === 'data') {
-        this.#bytes += Math.max(0, znodes.dataLength(node))
+        const isLeftOut = type === OpCode.getNode && znodes.dataLength(node) > view.read!.limit
+        this.#bytes += isLeftOut ? 0 : Math.max(0, znodes.dataLength(node))
         continue
       }
       const count =

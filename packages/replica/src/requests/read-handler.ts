@@ -151,6 +151,8 @@ export class ReadHandler {
         return this.#getAcl(connection, reader, out)
       case OpCode.multiRead:
         return this.#planned(connection).writeMulti(reader, out)
+      case OpCode.getNode:
+        return this.#planned(connection).writeSingle(type, reader, out)
       case OpCode.getAllChildrenNumber:
         return this.#getAllChildrenNumber(connection, reader, out)
       case OpCode.getNodeType:
@@ -292,14 +294,18 @@ export class ReadHandler {
     const node = this.#tree.znodes.find(reader.bytes, start, reader.position)
     const err = this.#readError(connection, node, Perms.read | Perms.admin)
     if (err !== ErrorCode.Ok) return err
+    this.#writeAcl(connection, node, out)
+    this.#writeStat(node, out)
+    return ErrorCode.Ok
+  }
+
+  #writeAcl(connection: ClientConnection, node: number, out: JuteWriter): void {
     const acl = this.#tree.acl(node)
     const shown = this.#isAllowed(connection, node, Perms.admin)
       ? this.#logins.policy.shownAcl(acl, connection.identities)
       : maskDigests(acl)
     if (shown === acl) this.#tree.writeAcl(node, out)
     else aclList.encode(out, shown)
-    this.#writeStat(node, out)
-    return ErrorCode.Ok
   }
 
   #getAllChildrenNumber(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
@@ -347,6 +353,9 @@ export class ReadHandler {
       isCongested: this.#front.isCongested,
       visited: (count) => (connection.admitted.visitCount += count),
       errorOf: (node) => this.#valueError(connection, node),
+      writeAcl: isAnnounced(connection, OpCode.getNode)
+        ? (node, out) => this.#writeAcl(connection, node, out)
+        : undefined,
       keeper: this.keeper.accessOf(connection),
     })
   }

@@ -17,7 +17,7 @@ export class ReadRequest {
   withStats = false
   /** Whether the reply has the data of each child. */
   withData = false
-  /** The most paths in the reply to a listRecursive. */
+  /** The most paths in the reply to a listRecursive, or the longest value in that to a getNode. */
   limit = 0
 
   static isKnown(type: number): boolean {
@@ -32,8 +32,9 @@ export class ReadRequest {
     this.pathStart = requiredPath(reader)
     this.pathEnd = reader.position
     const hasDetails = type === OpCode.listWithData
-    this.limit = type === OpCode.listRecursive ? reader.readInt() >>> 0 : 0
-    this.isWatched = type !== OpCode.listRecursive && reader.readBoolean()
+    const hasLimit = type === OpCode.listRecursive || type === OpCode.getNode
+    this.limit = hasLimit ? reader.readInt() >>> 0 : 0
+    this.isWatched = !hasLimit && reader.readBoolean()
     this.filter = hasDetails || type === OpCode.filteredList ? reader.readByte() : ChildFilter.all
     this.withStats = hasDetails && reader.readBoolean()
     this.withData = hasDetails && reader.readBoolean()
@@ -41,7 +42,8 @@ export class ReadRequest {
   }
 
   get isList(): boolean {
-    return this.type !== OpCode.getData && this.type !== OpCode.exists
+    const { type } = this
+    return type !== OpCode.getData && type !== OpCode.exists && type !== OpCode.getNode
   }
 
   /** Whether it needs the nodes below its path, and not only their names. */

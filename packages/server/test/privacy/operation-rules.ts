@@ -20,6 +20,7 @@ import { outcomesRequest } from '@quorate/protocol/client/outcome-records'
 import { forgetReply, subtreeHistoryRequest } from '@quorate/protocol/client/subtree-records'
 import { type Codec, decode, encode, int, string } from '@quorate/protocol/jute/codec'
 import { errorName } from '@quorate/protocol/client/error-code'
+import { pathLimitRequest } from '@quorate/protocol/client/keeper-records'
 import { OpCode, type OpName } from '@quorate/protocol/client/op-code'
 import { cursorAt, encodeCursor } from '@quorate/replica/change-streams/serving/cursor'
 import { RawSession } from '../../../../harness/raw-session.ts'
@@ -103,6 +104,11 @@ export const rulesByOperation: Readonly<Partial<Record<OpName, OperationRule>>> 
   getNodeType: {
     statement: 'It needs READ.',
     requests: (path) => [encode(pathRecord, { path })],
+    onClosed: refused,
+  },
+  getNode: {
+    statement: 'It shows what getData and getACL would.',
+    requests: (path) => [encode(pathLimitRequest, { path, limit: 1_000 })],
     onClosed: refused,
   },
   getChildrenPage: {

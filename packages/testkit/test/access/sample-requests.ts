@@ -77,6 +77,7 @@ export const codecsByNeed: Record<'read' | 'write', Partial<Record<OpName, Encod
     getACL: pathRecord,
     getAllChildrenNumber: pathRecord,
     getNodeType: pathRecord,
+    getNode: pathLimitRequest,
     getChildrenPage: childrenPageRequest,
     addWatch: addWatchRequest,
     checkWatches: watchTypeRequest,
