@@ -11,6 +11,7 @@ import type { TxnMoment } from '@quorate/tree/apply/txn-applier'
 import type { Tree } from '@quorate/tree/tree'
 import { nodeTypeOf } from '@quorate/tree/node-type'
 import { viewSlackBytes } from '@quorate/tree/store/view-slack'
+import { viewOf } from '@quorate/tree/store/writer-view'
 import { hashOf } from '../access/grant-tree.ts'
 import { valuesHeadLength } from './borrowed-values.ts'
 import {
@@ -28,7 +29,6 @@ import {
   previousStateTag,
   trailerRest,
   ValueMark,
-  viewOf,
   writeChecksums,
   writeLoan,
 } from './chunk.ts'
@@ -236,11 +236,13 @@ export class ChunkWriter implements ChangeRecorder {
     if (kind === 'container' || kind === 'ttl')
       this.addNote(noteOfType(znodes.czxid(node), znodes.pathText(node), nodeTypeOf(tree, node)))
     this.#addPreviousState(node)
-    this.#setType(this.#reserve(5), ChangeType.deleted, node)
-    this.#writer.writeInt(this.#parentAclIndexOf(node))
-    this.#writer.writeSpan(bytes, start, end)
-    this.#writer.writeInt(-1)
-    this.#addStat(node)
+    const at = this.#reserve(17 + znodes.pathLength(node) + statLength)
+    const { content } = this
+    this.#setType(at, ChangeType.deleted, node)
+    content.view.setInt32(at + 5, this.#parentAclIndexOf(node))
+    const valueAt = znodes.setPathField(node, content, at + 9)
+    content.view.setInt32(valueAt, -1)
+    tree.setStat(node, content.view, valueAt + 4)
     if (znodes.aversion(node) !== 0) this.#indexAcl(node, zxid, znodes.czxid(node))
   }
 
@@ -365,9 +367,10 @@ export class ChunkWriter implements ChangeRecorder {
     const isHot = this.loan !== undefined && this.#timeMs - znodes.mtime(node) < hotNodeMs
     if (isHot && znodes.dataLength(node) >= this.#referredBytesMin) return
     if (!this.#takeBudget(node)) return
-    this.#writer.writeByte(previousStateTag)
-    znodes.writeData(node, this.#writer)
-    this.#addStat(node)
+    const at = this.#reserve(5 + Math.max(0, znodes.dataLength(node)) + statLength)
+    const { content } = this
+    content.view.setUint8(at, previousStateTag)
+    this.#tree!.setStat(node, content.view, znodes.setDataField(node, content, at + 1))
   }
 
   #takeBudget(node: number): boolean {

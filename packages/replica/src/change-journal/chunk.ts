@@ -30,6 +30,7 @@ import { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { crc32 } from '@quorate/protocol/platform/crc32'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
+import { viewOf } from '@quorate/tree/store/writer-view'
 import { unlessMalformed } from '../malformed-record.ts'
 
 /** A state of the tree. The zxid is as Stats show it, like every zxid in the journal. */
@@ -179,10 +180,6 @@ export function hasSameDigest(a: JournalPosition, b: JournalPosition): boolean {
 
 export function isSamePosition(a: JournalPosition, b: JournalPosition): boolean {
   return a.zxid === b.zxid && hasSameDigest(a, b)
-}
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 /** Fills in the first {@link chunkHeadLength} bytes. */

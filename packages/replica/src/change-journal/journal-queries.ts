@@ -22,6 +22,13 @@ import type { ValueArchive } from './value-archive.ts'
 /** `gap`: the changes after the position are missing, but may still be copied from another server. */
 export type PositionCheck = 'ok' | 'ahead' | 'expired' | 'foreign' | 'gap'
 
+/** A literal would share its shape with a codec's schema, and V8 would then allocate for each zxid that is stored in it. */
+class TreePosition implements JournalPosition {
+  zxid: Zxid = 0
+  digestHigh = 0
+  digestLow = 0
+}
+
 export abstract class JournalQueries {
   protected abstract readonly parts: ChunkManagerParts
   protected abstract readonly manager: ChunkManager
@@ -31,7 +38,7 @@ export abstract class JournalQueries {
   /** Undefined unless the replica has real files. */
   archive: ValueArchive | undefined
   /** The tree's position. It is updated in place, and is the open chunk's `to`. */
-  protected readonly position = { zxid: 0, digestHigh: 0, digestLow: 0 }
+  protected readonly position: TreePosition = new TreePosition()
   /** Undefined unless the journal records. */
   protected open: Chunk | undefined
   /** The last entry before the open chunk, so that a cursor of the present needs no read. */
@@ -50,7 +57,8 @@ export abstract class JournalQueries {
 
   /** The position of the tree. */
   get end(): JournalPosition {
-    return { ...this.position }
+    const { zxid, digestHigh, digestLow } = this.position
+    return { zxid, digestHigh, digestLow }
   }
 
   /** Rises with each entry. */

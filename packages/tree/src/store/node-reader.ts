@@ -11,6 +11,7 @@ import { nodesAfter } from '../partition/subtree-order.ts'
 import { type ChildLists, descendantsOf } from './child-lists.ts'
 import { IntField, LongField, type NodeStore } from './node-store.ts'
 import type { CleanableKind, OwnerIndex, PathPage } from './owner-index.ts'
+import type { ViewedBytes } from './writer-view.ts'
 
 /** The parts of a tree that depend on where its nodes are kept. */
 export interface NodeParts {
@@ -140,6 +141,16 @@ export class NodeReader {
     const at = nodes.dataOffset(node)
     if (length < 0) writer.writeInt(-1)
     else writer.writeSpan(nodes.dataChunk(node), at, at + length)
+  }
+
+  /** Writes the data as a buffer into reserved space. It is faster than {@link writeData}. @returns where it ends */
+  setDataField(node: number, target: ViewedBytes, at: number): number {
+    return this.#nodes.setDataField(node, target, at)
+  }
+
+  /** Writes the path as a string into reserved space. @returns where it ends */
+  setPathField(node: number, target: ViewedBytes, at: number): number {
+    return this.#nodes.setPathField(node, 0, target, at)
   }
 
   /** Appends the names of all children as a vector of strings, in no particular order. */
