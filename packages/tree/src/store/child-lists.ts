@@ -47,6 +47,9 @@ export class LinkedChildLists implements ChildLists {
 
   write(node: number, writer: JuteWriter): void {
     const nodes = this.#nodes
+    const known = nodes.recentLists.find(node)
+    if (known !== undefined) return writer.writeBytes(known)
+    const start = writer.position
     writer.writeInt(nodes.int(node, IntField.childCount))
     const nameAt = nameOffset(nodes.int(node, IntField.pathLength))
     const out = new WriterView()
@@ -58,6 +61,7 @@ export class LinkedChildLists implements ChildLists {
       const at = out.reserve(writer, 4 + nodes.int(child, IntField.pathLength) - nameAt)
       nodes.setPathField(child, nameAt, out, at)
     }
+    nodes.recentLists.encoded(node, writer.bytes, start, writer.position)
   }
 
   writtenBytesMin(node: number): number {

@@ -16,6 +16,7 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ByteSlab } from './byte-slab.ts'
 import { keepPathHash, pathHash } from './path-hash.ts'
 import { PathIndex } from './path-index.ts'
+import { RecentLists } from './recent-lists.ts'
 import { type Reclamation, sliceRecords } from './reclaimer.ts'
 import { extend, pageMask, pageShift, RecordNumbers } from './record-numbers.ts'
 import { setLong, type ViewedBytes } from './writer-view.ts'
@@ -71,6 +72,7 @@ export const rootNode = 0
 
 export class NodeStore {
   readonly slab: ByteSlab = new ByteSlab()
+  readonly recentLists: RecentLists = new RecentLists()
   readonly #index: PathIndex
   #stepCount = 0
   readonly #ints: Int32Array[] = []
@@ -371,6 +373,7 @@ export class NodeStore {
     const first = this.int(to, IntField.firstChild)
     for (let child = first; child !== absent; child = this.int(child, IntField.nextSibling))
       this.setInt(child, IntField.parent, to)
+    this.recentLists.forget(from)
     this.#index.replace(this.int(to, IntField.hash), from, to)
     this.#numbers.free(from)
     return to
@@ -453,6 +456,7 @@ export class NodeStore {
     this.setInt(node, IntField.nextSibling, next)
     this.setInt(node, IntField.previousSibling, previous)
     if (parent === absent) return
+    this.recentLists.forget(parent)
     if (previous === absent) this.setInt(parent, IntField.firstChild, node)
     else this.setInt(previous, IntField.nextSibling, node)
     if (next === absent) this.setInt(parent, IntField.lastChild, node)
@@ -463,6 +467,7 @@ export class NodeStore {
     const parent = this.int(node, IntField.parent)
     const next = this.int(node, IntField.nextSibling)
     const previous = this.int(node, IntField.previousSibling)
+    this.recentLists.forget(parent)
     if (previous === absent) this.setInt(parent, IntField.firstChild, next)
     else this.setInt(previous, IntField.nextSibling, next)
     if (next === absent) this.setInt(parent, IntField.lastChild, previous)
