@@ -6,6 +6,7 @@
  * 2. A child list is never read from a store. Its size is estimated unless all of it is in memory.
  * 3. At most {@link nodeCountMax} nodes are followed, and as many are logged in one interval. Others are noticed at a later write.
  */
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { absent } from '@quorate/tree/store/node-store'
 import type { Tree } from '@quorate/tree/tree'
 import type { ServerDriver } from '../composition/server-driver.ts'
@@ -25,6 +26,9 @@ interface LargeNode {
   readonly part: Part
   /** The mean encoded size of a name, for a list that has since left the cache. */
   readonly bytesPerChild: number
+  /** While both stay the same, the list has not shrunk. */
+  readonly czxid: Zxid
+  readonly deleteCount: number
 }
 
 type Driver = Pick<ServerDriver, 'monotonicMs' | 'report'>
@@ -67,20 +71,21 @@ export class LargeNodes {
       if (this.#driver.monotonicMs - atMs >= logIntervalMs) this.#loggedAtMsByKey.delete(key)
     const [oldest] = this.#nodeByKey
     if (oldest === undefined || this.#term === undefined) return
-    const [key, { path, part, bytesPerChild }] = oldest
+    const [key, known] = oldest
+    const { path, part } = known
     const { tree } = this.#term
     this.#nodeByKey.delete(key)
     const node = tree.znodes.find(path, 0, path.length)
     if (node === absent) return
     if (part === 'value') this.#measured(tree, node, part, tree.znodes.dataLength(node))
-    else this.#measureList(tree, node, tree.znodes.childCount(node) * bytesPerChild)
+    else this.#measureList(tree, node, known)
   }
 
   /** Measures a node that need not have been written. */
   measure(tree: Tree, node: number): void {
     const { znodes } = tree
     this.#measured(tree, node, 'value', znodes.dataLength(node))
-    if (znodes.childCount(node) > 0) this.#measureList(tree, node, znodes.childListBytes(node))
+    if (znodes.childCount(node) > 0) this.#measureList(tree, node, undefined)
   }
 
   #written(tree: Tree, node: number): void {
@@ -95,25 +100,45 @@ export class LargeNodes {
     // Measuring visits every child, so it waits until 3 to 6% of them are new. The cversion counts creates.
     const stride = 1 << Math.max(0, 27 - Math.clz32(childCount))
     if (znodes.cversion(parent) % stride === 0)
-      this.#measureList(tree, parent, znodes.childListBytes(parent))
+      this.#measureList(
+        tree,
+        parent,
+        this.#nodeByKey.get(keyOf('children', znodes.pathText(parent))),
+      )
   }
 
-  /** @param estimatedBytes of the names, for a list that is not in memory, or that exceeds the limit whatever its names are */
-  #measureList(tree: Tree, node: number, estimatedBytes: number): void {
+  /**
+   * The size is estimated if the list is not in memory, or if it is too large whatever its new names are.
+   * @param known the last measurement, if the list is followed
+   */
+  #measureList(tree: Tree, node: number, known: LargeNode | undefined): void {
     const { znodes, storage } = tree
+    const childCount = znodes.childCount(node)
+    const hasOnlyGrown =
+      known?.czxid === znodes.czxid(node) && known.deleteCount === deleteCountOf(tree, node)
     const isCountable =
-      storage?.childrenAreCached(node) !== false && 5 * znodes.childCount(node) < this.#limitBytes
+      !hasOnlyGrown &&
+      storage?.childrenAreCached(node) !== false &&
+      5 * childCount < this.#limitBytes
+    const estimatedBytes = known ? childCount * known.bytesPerChild : znodes.childListBytes(node)
     const namesBytes = isCountable ? znodes.childListBytesMin(node) - 4 : estimatedBytes
     this.#measured(tree, node, 'children', listOverheadBytes + Math.round(namesBytes))
   }
 
-  #measured({ znodes }: Tree, node: number, part: Part, sizeBytes: number): void {
+  #measured(tree: Tree, node: number, part: Part, sizeBytes: number): void {
     if (sizeBytes < this.#warningBytes) return
+    const { znodes } = tree
     const path = znodes.pathText(node)
-    const key = `${part} ${path}`
+    const key = keyOf(part, path)
     if (this.#nodeByKey.size < nodeCountMax || this.#nodeByKey.has(key)) {
       const bytesPerChild = (sizeBytes - listOverheadBytes) / Math.max(1, znodes.childCount(node))
-      this.#nodeByKey.set(key, { path: znodes.pathCopy(node), part, bytesPerChild })
+      this.#nodeByKey.set(key, {
+        path: znodes.pathCopy(node),
+        part,
+        bytesPerChild,
+        czxid: znodes.czxid(node),
+        deleteCount: deleteCountOf(tree, node),
+      })
     }
     if (this.#loggedAtMsByKey.size >= nodeCountMax || this.#loggedAtMsByKey.has(key)) return
     this.#loggedAtMsByKey.set(key, this.#driver.monotonicMs)
@@ -127,4 +152,13 @@ export class LargeNodes {
       fields: { path, part, sizeBytes, limitBytes },
     })
   }
+}
+
+function keyOf(part: Part, path: string): string {
+  return `${part} ${path}`
+}
+
+/** How many children the node has lost. The stored cversion counts only creates. */
+function deleteCountOf({ znodes }: Tree, node: number): number {
+  return (znodes.cversion(node) - znodes.childCount(node)) | 0
 }

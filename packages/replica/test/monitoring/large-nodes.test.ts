@@ -75,6 +75,16 @@ it('counts a node until it has shrunk or is deleted', () => {
   assert.equal(settled(), 1)
 })
 
+it('does not visit the children of a large list that has only grown', (context) => {
+  const { world, client } = start()
+  create(client, '/list')
+  createChildren(client, 0, 80)
+  const { mock } = context.mock.method(world.tree.znodes, 'childListBytesMin')
+  createChildren(client, 80, 90)
+  world.advance(logIntervalMs)
+  assert.deepEqual([mock.callCount(), warnings(world).at(-1)!['sizeBytes']], [0, 920])
+})
+
 it('follows and logs a bounded number of nodes', () => {
   const { world, client } = start()
   for (let i = 0; i < nodeCountMax + 5; i++) create(client, `/${i}`, large)
