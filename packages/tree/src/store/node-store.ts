@@ -494,10 +494,9 @@ export class NodeStore {
     const { end } = this.#numbers
     const node = this.#numbers.take()
     if (node < end) {
-      const ints = (node & pageMask) * intCount
-      const longs = (node & pageMask) * longCount
-      this.#ints[node >>> pageShift]!.fill(0, ints, ints + intCount)
-      this.#longs[node >>> pageShift]!.fill(0, longs, longs + longCount)
+      // For so few fields, loops are faster than `fill`, which is a call into the runtime.
+      for (let field = 0; field < intCount; field++) this.setInt(node, field, 0)
+      for (let field = 0; field < longCount; field++) this.setLong(node, field, 0)
     }
     return node
   }
