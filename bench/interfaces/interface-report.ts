@@ -27,5 +27,13 @@ export function renderInterfaceTable(medians: Medians): string {
   })
   const heading = ['Case', 'Compared with', 'Quorate, ms', 'Peer, ms', 'Time ÷ peer']
   const sorted = rows.toSorted((a, b) => b.rank - a.rank).map(({ cells }) => cells)
-  return `${medians.conditions}\n\n${table([[...heading, ...otherBuilds], ...sorted])}`
+  // Short cases are repeated more often than the others.
+  const runCounts = medians.cases.map(
+    (key) => medians.measurements.filter((it) => it.server === build && it.case === key).length,
+  )
+  const fewest = Math.min(...runCounts)
+  const conditions = medians.conditions.replace(/(?<=^Medians of )\d+/, (most) =>
+    fewest < Number(most) ? `${fewest} to ${most}` : most,
+  )
+  return `${conditions}\n\n${table([[...heading, ...otherBuilds], ...sorted])}`
 }
