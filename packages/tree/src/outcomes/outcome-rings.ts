@@ -18,8 +18,8 @@ export const outcomeHeadBytes = 40
 const entryWords = entryBytes / 4
 /** The spare entries take the writes that have burst xids by chance. */
 export const ordinaryCapacity: number = ordinaryWritesMax + 8
-/** The sizes of rings, in entries. */
-const capacities = [1, 4, 16, 64, ordinaryCapacity, 1_024, burstWritesMax]
+/** The sizes of rings, in entries. A ring without spare entries is faster, because a write takes the very place that it frees. */
+const capacities = [1, 4, 16, 64, ordinaryWritesMax, ordinaryCapacity, 1_024, burstWritesMax]
 
 /** The 32-bit fields of an entry. Up to `seconds`, they are in the order of their encoding. */
 export const EntryField = {
