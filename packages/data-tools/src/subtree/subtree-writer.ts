@@ -19,7 +19,7 @@ export type Existing = (typeof existingChoices)[number]
 type Options = CounterLimits & { readonly existing: Existing }
 
 /** Enough that each fsync of the server covers hundreds of writes. */
-const inFlightMax = 256
+const inFlightMax = 1_024
 /** Each overwrite also reads the present value, whose size is unknown. */
 const overwritesInFlightMax = 32
 const inFlightBytesMax = 16 * 1_048_576
