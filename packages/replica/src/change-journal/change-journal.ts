@@ -357,7 +357,7 @@ export class ChangeJournal extends JournalQueries {
     const last = this.chunks.match(before, position)
     this.#startSegment()
     // Begin at the last entry, so that a cursor from there stays valid when that entry has expired.
-    const open = this.#openChunk(last ?? { ...position }, last ? before!.lastMs : nowMs)
+    const open = this.#openChunk(last ?? this.end, last ? before!.lastMs : nowMs)
     this.#sealedZxid = last === undefined ? 0 : position.zxid
     this.#replay = undefined
     this.manager.resume(open)
