@@ -8,6 +8,8 @@ import { BurstFinder } from '../../src/undo/delete-bursts.ts'
 import { isInRun, joinBursts, likeliest, rivalsOf } from '../../src/undo/delete-runs.ts'
 import type { Change } from '../../src/undo/history-pages.ts'
 
+type DatedChange = Change & { readonly timeMs: number; readonly session: bigint }
+
 const operator = 1n
 const secondOperator = 2n
 const producer = 3n
@@ -34,7 +36,7 @@ const itemName = (number: number) => `job-${String(number).padStart(10, '0')}`
 const pathOf = (number: number) => `/app/${itemName(number)}`
 
 class History {
-  readonly changes: Required<Change>[] = []
+  readonly changes: DatedChange[] = []
   readonly statByPath = new Map<string, { cversion: number }>()
   timeMs = 1
   #zxid = 0
@@ -57,7 +59,7 @@ class History {
       if (stat === fresh) this.statByPath.set(path, stat)
       const parent = this.statByPath.get(parentOf(path))
       if (parent !== undefined) parent.cversion++
-      this.changes.push({ type, path, zxid, timeMs, session, group: 0, stat } as Required<Change>)
+      this.changes.push({ type, path, zxid, timeMs, session, group: 0, stat } as DatedChange)
     }
   }
 
