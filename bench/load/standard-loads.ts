@@ -64,7 +64,7 @@ export function compareLoads(
   { systems, loads: chosen, furtherWorkloads = () => [] }: LoadComparison,
   reporter: Reporter,
 ): Promise<void> {
-  const lastOfAll = chosen.findLast(({ treeOptions }) => treeOptions === undefined)!
+  const lastOfAll = chosen.findLast(({ treeOptions }) => treeOptions === undefined)
   return withClusters(plan, systems, 3, async (clusters) => {
     await startAll(clusters, reporter)
     const contenders = clusters.map((cluster) =>
@@ -85,7 +85,7 @@ export function compareLoads(
         (name, { memoryMb, ...figures }) => {
           const report = reporter(server, repetition)
           report(name, figures)
-          if (name === lastOfAll.name) report('loaded', { memoryMb: memoryMb! })
+          if (name === lastOfAll?.name) report('loaded', { memoryMb: memoryMb! })
         },
     )
   })

@@ -14,6 +14,9 @@ import { peerLoads, peerTables, renderBuildTables } from './peer-report.ts'
 const options = parseOptions({
   only: someOf(['comparison', 'leader-changes']),
   other: '',
+  systems: someOf(['quorate', 'zookeeper']),
+  settings: '',
+  skip: '^$',
   ...warmOptions,
   seconds: positive(2),
   nodes: count(1_000_000),
@@ -73,10 +76,13 @@ else
     { ...options, save: false },
     { folder: 'peers-builds', render: renderBuildTables },
     (reporter) => {
+      const settings = options.settings.split(',')
       const systems = [
-        quorate('Quorate'),
-        quorate('Other build', { checkout: resolve(options.other) }),
+        quorate('Quorate', { settings }),
+        quorate('Other build', { settings, checkout: resolve(options.other) }),
+        ...(options.systems.includes('zookeeper') ? [zooKeeper(options)] : []),
       ]
-      return compareLoads(options, { systems, loads: peerLoads }, reporter)
+      const loads = peerLoads.filter(({ name }) => !new RegExp(options.skip).test(name))
+      return compareLoads(options, { systems, loads }, reporter)
     },
   )

@@ -39,16 +39,21 @@ function renderRatios(medians: Medians, chosen: readonly Load[], base: string): 
   ]
 }
 
+function measuredLoads({ cases }: Medians): readonly TreeLoad[] {
+  return peerLoads.filter(({ name }) => cases.includes(name))
+}
+
 export function renderBuildTables(medians: Medians): string {
+  const measured = measuredLoads(medians)
   return [
     medians.conditions,
-    ...renderLoadTables(medians, peerLoads),
-    ...renderRatios(medians, peerLoads, medians.servers[1]!),
+    ...renderLoadTables(medians, measured),
+    ...medians.servers.slice(1).flatMap((base) => renderRatios(medians, measured, base)),
   ].join('\n\n')
 }
 
 function renderPeerTables(medians: Medians): string {
-  const measured = peerLoads.filter(({ name }) => medians.cases.includes(name))
+  const measured = measuredLoads(medians)
   return [
     medians.conditions,
     ...renderLoadTables(medians, measured),

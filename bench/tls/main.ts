@@ -1,11 +1,12 @@
 /** Compares Quorate with Apache ZooKeeper when clients and peers use mutual TLS, and its reads with a bare Node TLS server. */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { DevelopmentCa } from '@quorate/security/development-ca'
 import { freePort } from '../../harness/ports.ts'
 import { serverKind, ServerProcess } from '../../harness/server-process.ts'
 import { figuresOf, unmixedLoads } from '../load/standard-loads.ts'
 import { startAll, workloadOf } from '../load/zkbench.ts'
+import { renderBuildTables } from '../peers/peer-report.ts'
 import { parseOptions, positive } from '../runner/options.ts'
 import { record } from '../runner/record.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
@@ -15,6 +16,7 @@ import { javaOptions, quorate, type System, zooKeeper } from '../servers/systems
 import { echoName, renderTlsTable } from './tls-report.ts'
 
 const options = parseOptions({
+  other: '',
   ...warmOptions,
   seconds: positive(2),
   ...javaOptions,
@@ -95,13 +97,13 @@ function contenderOf(cluster: Cluster): Contender {
   )
 }
 
-const systems = [
-  overTls(quorate('Quorate', { settings })),
-  overTls(zooKeeper(options, { settings })),
-  quorate('Quorate without TLS'),
-  echo,
-]
-await record(options, { folder: 'tls', render: renderTlsTable }, (reporter) =>
+const comparesBuilds = options.other !== ''
+const others = comparesBuilds
+  ? [overTls(quorate('Other build', { settings, checkout: resolve(options.other) }))]
+  : [overTls(zooKeeper(options, { settings })), quorate('Quorate without TLS'), echo]
+const systems = [overTls(quorate('Quorate', { settings })), ...others]
+const render = comparesBuilds ? renderBuildTables : renderTlsTable
+await record({ ...options, save: !comparesBuilds }, { folder: 'tls', render }, (reporter) =>
   withClusters(options, systems, 3, async (clusters) => {
     await startAll(clusters, reporter)
     await compareWarm(options, clusters.map(contenderOf), reporter)
