@@ -15,10 +15,9 @@ import { GatherBuffer } from '../jute/gather-buffer.ts'
 import { JuteError } from '../jute/jute-error.ts'
 import { JuteReader } from '../jute/jute-reader.ts'
 import type { Zxid } from '../txn/zxid.ts'
+import { packetHeaderLength, packetTrailerLength } from './quorum-packet.ts'
 
-/** Type, zxid, the length of the data and the count of the authinfo. */
-const packetLengthMin = 20
-const dataAt = 16
+const packetLengthMin = packetHeaderLength + packetTrailerLength
 /** Longest scheme or id of an identity, in bytes. */
 const identityLengthMax = 65_536
 
@@ -116,11 +115,11 @@ export class QuorumPacketSplitter {
   /** A lower bound on the length of the packet at `at`, from its first `length` bytes. Exact once the whole packet is available. */
   #lengthNeeded(bytes: Uint8Array, at: number, length: number): number {
     if (length < packetLengthMin) return packetLengthMin
-    const dataLength = readInt32(bytes, at + dataAt - 4)
+    const dataLength = readInt32(bytes, at + packetHeaderLength - 4)
     if (dataLength < -1 || dataLength > this.#dataLengthMax) {
       throw refusedLength('the data of a packet', dataLength, this.#dataLengthMax)
     }
-    let needed = dataAt + (dataLength < 0 ? 0 : dataLength) + 4
+    let needed = packetHeaderLength + (dataLength < 0 ? 0 : dataLength) + 4
     if (length < needed) return needed
     const count = readInt32(bytes, at + needed - 4)
     if (count < -1 || count > this.#authinfoCountMax) {

@@ -7,7 +7,7 @@
  * stream apart.
  */
 import { type Id, idRecord } from '../client/acl.ts'
-import { writeInt32 } from '../jute/bytes.ts'
+import { writeInt32, writeLong } from '../jute/bytes.ts'
 import { buffer, type Codec, int, nullableVector, record, zxid } from '../jute/codec.ts'
 import type { JuteWriter } from '../jute/jute-writer.ts'
 import type { Zxid } from '../txn/zxid.ts'
@@ -85,6 +85,25 @@ export function writeQuorumPacket(
   if (bytes === null) writer.writeInt(-1)
   else writer.writeSpan(bytes, start, end)
   writeAuthinfo(writer, authinfo)
+}
+
+/** The type, the zxid and the length of the data. */
+export const packetHeaderLength = 16
+/** The authinfo of a packet that has none. */
+export const packetTrailerLength = 4
+
+/** Makes `bytes[start, end)` a packet without authinfo. Its data is already in place, between the header and the trailer. */
+export function frameQuorumPacket(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  type: number,
+  zxidOrNone: Zxid,
+): void {
+  writeInt32(bytes, start, type)
+  writeLong(bytes, start + 4, zxidOrNone)
+  writeInt32(bytes, start + 12, end - start - packetHeaderLength - packetTrailerLength)
+  writeInt32(bytes, end - packetTrailerLength, -1)
 }
 
 /**

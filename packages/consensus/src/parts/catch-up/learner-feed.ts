@@ -13,6 +13,7 @@ import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import { type TransferLimits, transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { Proposal } from '../../engine/terms.ts'
+import type { SharedPacket } from '../log/proposal-memory.ts'
 import type { PacketChannel } from '../peers/packet-channel.ts'
 import type { ProposalReader, StateImage } from '../../engine/engine-ports.ts'
 
@@ -98,6 +99,12 @@ export class LearnerFeed {
     if (this.isLive) return this.#channel.send(type, zxid, data)
     this.#queue.push({ type, zxid, data })
     this.#queuedBytes += weightOf(data)
+  }
+
+  /** Sends a new proposal. @param packet the same proposal in the window's memory */
+  sendNew(type: number, { zxid, bytes }: Proposal, packet: SharedPacket): void {
+    if (this.isLive) this.#channel.sendShared(packet)
+    else this.send(type, zxid, bytes)
   }
 
   /** Sends the packet that lets the learner serve. Keep-alives never overtake it. */

@@ -1,17 +1,35 @@
 /**
  * Stores the bytes of an engine's proposals in reusable chunks. Otherwise everything that a server logs would become garbage, and the
  * garbage collector lets tens of megabytes of it accumulate.
+ *
+ * Each transaction lies within the space of a packet, and the packets follow each other without gaps. A leader therefore sends a batch
+ * of proposals to all followers from here, as one span.
  */
+import {
+  frameQuorumPacket,
+  packetHeaderLength,
+  packetTrailerLength,
+} from '@quorate/protocol/peer/quorum-packet'
+import { copyBytes } from '@quorate/protocol/platform/copy-bytes'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 
-/** A proposal of more than a quarter of this gets a buffer of its own. */
+/** A packet of more than half of this gets a chunk of its own, which is not reused. */
 const chunkBytes = 262_144
 const sparesMax = 8
 
-interface Chunk {
+export interface Chunk {
   readonly bytes: Uint8Array
+  /** Set by a holder of the bytes that may read them at any later time. */
+  isRetained: boolean
   length: number
   lastZxid: Zxid
+}
+
+/** The packet `chunk.bytes[start, end)`. */
+export interface SharedPacket {
+  readonly chunk: Chunk
+  readonly start: number
+  readonly end: number
 }
 
 export class ProposalMemory {
@@ -19,21 +37,27 @@ export class ProposalMemory {
   readonly #chunks: Chunk[] = []
   readonly #spares: Uint8Array[] = []
   #releasableZxid: Zxid = -1
+  #lastChunk: Chunk | undefined
+  #lastStart = 0
 
   /** Copies `bytes[start, end)`. The zxid must be higher than all earlier ones. */
   copy(zxid: Zxid, bytes: Uint8Array, start: number, end: number): Uint8Array {
-    const length = end - start
-    if (length > chunkBytes / 4) return bytes.slice(start, end)
-    let chunk = this.#chunks.at(-1)
-    if (chunk === undefined || chunk.length + length > chunkBytes) {
-      chunk = { bytes: this.#spares.pop() ?? new Uint8Array(chunkBytes), length: 0, lastZxid: zxid }
-      this.#chunks.push(chunk)
-    }
-    const copy = chunk.bytes.subarray(chunk.length, chunk.length + length)
-    copy.set(length === bytes.length ? bytes : bytes.subarray(start, end))
-    chunk.length += length
+    const packetLength = packetHeaderLength + end - start + packetTrailerLength
+    const chunk = this.#chunkFor(packetLength)
+    const at = chunk.length + packetHeaderLength
+    copyBytes(bytes, start, end, chunk.bytes, at)
+    this.#lastChunk = chunk
+    this.#lastStart = chunk.length
+    chunk.length += packetLength
     chunk.lastZxid = zxid
-    return copy
+    return chunk.bytes.subarray(at, at + end - start)
+  }
+
+  /** Makes the last copy the data of a packet of this type. */
+  frameLast(type: number): SharedPacket {
+    const chunk = this.#lastChunk!
+    frameQuorumPacket(chunk.bytes, this.#lastStart, chunk.length, type, chunk.lastZxid)
+    return { chunk, start: this.#lastStart, end: chunk.length }
   }
 
   /**
@@ -43,9 +67,22 @@ export class ProposalMemory {
    */
   turnEnded(zxid: Zxid, mayBeRead: boolean): void {
     while (this.#chunks.length > 1 && this.#chunks[0]!.lastZxid <= this.#releasableZxid) {
-      const { bytes } = this.#chunks.shift()!
-      if (!mayBeRead && this.#spares.length < sparesMax) this.#spares.push(bytes)
+      const { bytes, isRetained } = this.#chunks.shift()!
+      if (!mayBeRead && !isRetained && this.#spares.length < sparesMax) this.#spares.push(bytes)
     }
     this.#releasableZxid = zxid
   }
+
+  #chunkFor(packetLength: number): Chunk {
+    if (packetLength > chunkBytes / 2) return emptyChunk(new Uint8Array(packetLength))
+    const last = this.#chunks.at(-1)
+    if (last !== undefined && last.length + packetLength <= chunkBytes) return last
+    const chunk = emptyChunk(this.#spares.pop() ?? new Uint8Array(chunkBytes))
+    this.#chunks.push(chunk)
+    return chunk
+  }
+}
+
+function emptyChunk(bytes: Uint8Array): Chunk {
+  return { bytes, isRetained: false, length: 0, lastZxid: -1 }
 }

@@ -11,7 +11,7 @@
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol/txn/zxid'
 import type { Proposal } from '../../engine/terms.ts'
-import { ProposalMemory } from './proposal-memory.ts'
+import { ProposalMemory, type SharedPacket } from './proposal-memory.ts'
 
 /** The committed part is trimmed to this many bytes, even if it is below the limit on the number of transactions. */
 const committedBytesDefault = 33_554_432
@@ -94,6 +94,11 @@ export class ProposalWindow {
     const proposal = { zxid, bytes: this.#memory.copy(zxid, bytes, start, end) }
     this.#proposals.push(proposal)
     return proposal
+  }
+
+  /** The proposal that was pushed last, as a packet of this type. */
+  frameLast(type: number): SharedPacket {
+    return this.#memory.frameLast(type)
   }
 
   /** Marks the oldest undelivered proposal as delivered, once it is committed, and returns it. */

@@ -3,9 +3,11 @@
  *
  * 1. While the channel is held ({@link PacketChannel.hold}), no input is processed. Packets stay in order while their receiver waits, for
  *    example for the disk.
- * 2. Once the channel is closed, its owner receives no more calls.
+ * 2. Packets are sent in order. The output consists of the channel's own buffer, followed by a span of shared packets.
+ * 3. Once the channel is closed, its owner receives no more calls.
  */
 import type { Id } from '@quorate/protocol/client/acl'
+import { writeLong } from '@quorate/protocol/jute/bytes'
 import { JuteError } from '@quorate/protocol/jute/jute-error'
 import { JuteWriter } from '@quorate/protocol/jute/jute-writer'
 import { PacketType, writeQuorumPacket } from '@quorate/protocol/peer/quorum-packet'
@@ -16,6 +18,7 @@ import {
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
+import type { Chunk, SharedPacket } from '../log/proposal-memory.ts'
 
 /** One packet; the bytes are valid during the call only. */
 export interface ReceivedPacket {
@@ -49,6 +52,8 @@ export const keepAliveZxid: Zxid = -1
 export const establishedLimits: QuorumPacketLimits = { dataLengthMax: 0x7fff_0000 }
 
 const writerBytes = 4_096
+/** Copying a shorter span of shared packets to the buffer costs less than a system call of its own. */
+const longSpanBytes = 32_768
 const noData = new Uint8Array(0)
 
 export class PacketChannel implements PeerLinkListener {
@@ -56,13 +61,17 @@ export class PacketChannel implements PeerLinkListener {
   readonly #owner: ChannelOwner
   readonly #splitter: QuorumPacketSplitter
   #out: JuteWriter
+  /** The shared packets that follow the buffer are `#chunk.bytes[#spanStart, #spanEnd)`. */
+  #chunk: Chunk | undefined
+  #spanStart = 0
+  #spanEnd = 0
   #isHeld = false
   #isRaw = false
   #isOver = false
   #keepAlives: 'refused' | 'after-flush' | 'allowed' = 'refused'
   #sentBytes = 0
   #receivedBytes = 0
-  /** The position in the output of the last COMMIT that {@link sendCommit} wrote. */
+  /** Where the last COMMIT that {@link sendCommit} wrote begins and ends in the buffer. */
   #commitStart = -1
   #commitEnd = -1
   /** Input that arrived while {@link hold} had paused processing. */
@@ -87,7 +96,7 @@ export class PacketChannel implements PeerLinkListener {
 
   /** Bytes in flight to the peer. */
   get queuedBytes(): number {
-    return this.#link.queuedBytes + this.#out.position
+    return this.#link.queuedBytes + this.#out.position + this.#spanLength
   }
 
   /** Bytes that the peer has accepted. This grows as long as the peer keeps reading. */
@@ -107,41 +116,52 @@ export class PacketChannel implements PeerLinkListener {
     start = 0,
     end: number = data?.length ?? 0,
   ): void {
+    if (!this.#isOver) writeQuorumPacket(this.writer, type, zxid, data ?? null, start, end)
+  }
+
+  /** Sends a packet without copying it. Its bytes must stay unchanged until another kind of packet is sent, or the channel is flushed. */
+  sendShared({ chunk, start, end }: SharedPacket): void {
     if (this.#isOver) return
-    if (this.#out.position === 0) this.#owner.outputAppeared()
-    writeQuorumPacket(this.#out, type, zxid, data ?? null, start, end)
+    if (chunk !== this.#chunk || start !== this.#spanEnd) {
+      this.#endSpan()
+      this.#chunk = chunk
+      this.#spanStart = start
+      this.#owner.outputAppeared()
+    }
+    this.#spanEnd = end
   }
 
   /** Sends a heartbeat with the buffered output, or at once if there is none, which saves an idle server an event-loop iteration. */
   beat(type: number): void {
     if (this.#isOver || this.#out.position > 0) return this.send(type, 0)
+    this.#endSpan()
     writeQuorumPacket(this.#out, type, 0, null, 0, 0)
     this.flush()
   }
 
   /** Sends a cumulative COMMIT. It replaces the previous COMMIT if that is still the last packet in the buffer. */
   sendCommit(zxid: Zxid): void {
-    const out = this.#out
-    if (out.position === this.#commitEnd) out.position = this.#commitStart
+    if (this.#isOver) return
+    const out = this.writer
+    if (out.position === this.#commitEnd) return writeLong(out.bytes, this.#commitStart + 4, zxid)
     this.#commitStart = out.position
-    this.send(PacketType.commit, zxid)
+    writeQuorumPacket(out, PacketType.commit, zxid, null)
     this.#commitEnd = out.position
   }
 
   /** For packets that are written field by field, and for a raw stream between packets. The channel must be open. */
   get writer(): JuteWriter {
-    if (this.#out.position === 0) this.#owner.outputAppeared()
+    if (this.#out.position === 0 || this.#chunk !== undefined) {
+      this.#endSpan()
+      this.#owner.outputAppeared()
+    }
     return this.#out
   }
 
   flush(): void {
-    const out = this.#out
-    if (out.position === 0) return
-    this.#commitEnd = -1
-    if (this.#keepAlives === 'after-flush') this.#keepAlives = 'allowed'
-    this.#sentBytes += out.position
-    if (this.#isOver || this.#link.write(out.bytes, 0, out.position)) out.clear()
-    else this.#out = new JuteWriter(writerBytes)
+    if (this.#out.position > 0) this.#endSpan()
+    this.#flushBuffer()
+    this.#flushSpan()
   }
 
   /** The handshake and any raw stream end with the output so far. */
@@ -217,6 +237,44 @@ export class PacketChannel implements PeerLinkListener {
     this.#isOver = true
     this.#held = []
     this.#owner.channelClosed(reason)
+  }
+
+  get #spanLength(): number {
+    return this.#chunk === undefined ? 0 : this.#spanEnd - this.#spanStart
+  }
+
+  /** Makes way for the next packet. */
+  #endSpan(): void {
+    if (this.#chunk === undefined) return
+    if (this.#spanLength < longSpanBytes) {
+      this.#out.writeBytes(this.#chunk.bytes, this.#spanStart, this.#spanEnd)
+      this.#chunk = undefined
+    } else {
+      this.#flushBuffer()
+      this.#flushSpan()
+    }
+  }
+
+  #flushBuffer(): void {
+    const out = this.#out
+    if (out.position === 0) return
+    this.#commitEnd = -1
+    if (this.#keepAlives === 'after-flush') this.#keepAlives = 'allowed'
+    if (this.#write(out.bytes, 0, out.position)) out.clear()
+    else this.#out = new JuteWriter(writerBytes)
+  }
+
+  #flushSpan(): void {
+    const chunk = this.#chunk
+    if (chunk === undefined) return
+    this.#chunk = undefined
+    if (!this.#write(chunk.bytes, this.#spanStart, this.#spanEnd)) chunk.isRetained = true
+  }
+
+  /** @returns whether the bytes may be reused */
+  #write(bytes: Uint8Array, start: number, end: number): boolean {
+    this.#sentBytes += end - start
+    return this.#isOver || this.#link.write(bytes, start, end)
   }
 
   #take(bytes: Uint8Array, start: number, end: number): void {

@@ -56,7 +56,7 @@ export class LogReplicator implements Replicator {
       assertInvariant(!configurations.isChanging, 'one reconfiguration is pending at a time', zxid)
       configurations.appended(membership)
     }
-    this.#peers.broadcast(Message.entry, zxid, log.append(zxid, bytes, 0, bytes.length).bytes)
+    this.#peers.sendEntry(log.append(zxid, bytes, 0, bytes.length))
   }
 
   answerSync(learner: Learner): void {

@@ -3,6 +3,7 @@ import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { LearnerStatus } from '../../engine/engine.ts'
+import type { Proposal } from '../../engine/terms.ts'
 import { type Join, Message } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Server } from '../protocol.ts'
@@ -69,6 +70,13 @@ export class Peers {
   /** Sends a message to every peer whose stream has begun. */
   broadcast(type: number, zxid: Zxid, data?: Uint8Array): void {
     for (const peer of this.all) if (peer.phase !== 'matching') peer.feed.send(type, zxid, data)
+  }
+
+  /** Broadcasts the entry that was appended last. */
+  sendEntry(entry: Proposal): void {
+    const packet = this.#server.log.window.frameLast(Message.entry)
+    for (const { phase, feed } of this.all)
+      if (phase !== 'matching') feed.sendNew(Message.entry, entry, packet)
   }
 
   /** One message covers everything delivered since the last call. */

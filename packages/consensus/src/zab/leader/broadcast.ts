@@ -60,8 +60,9 @@ export class Broadcast implements Replicator {
       ports.memberships.setLastSeen(membership)
       codeProbe('zab.reconfiguration-begins')
     }
+    const packet = window.frameLast(PacketType.proposal)
     for (const handler of handlers)
-      if (handler.isFed && !handler.isObserver) handler.sendProposal(zxid, kept.bytes)
+      if (handler.isFed && !handler.isObserver) handler.sendProposal(kept, packet)
     if (membership !== undefined) this.#promoteObservers(membership, epochOf(zxid))
   }
 
@@ -102,7 +103,7 @@ export class Broadcast implements Replicator {
       handler.isObserver = false
       handler.isPromoted = true
       codeProbe('zab.observer-promoted')
-      for (const { zxid, bytes } of window.outstanding()) handler.sendProposal(zxid, bytes)
+      for (const proposal of window.outstanding()) handler.sendProposal(proposal)
     }
   }
 

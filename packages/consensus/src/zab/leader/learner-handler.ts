@@ -23,7 +23,7 @@ import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import { counterOf, epochOf, type SessionId, type Zxid } from '@quorate/protocol/txn/zxid'
 import { isSimulated } from '@quorate/protocol/platform/code-probes'
 import type { TransferLimits } from '../../engine/transfer-limits.ts'
-import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
+import type { ForwardedRequest, Learner, Proposal } from '../../engine/terms.ts'
 import type { PeerLink } from '../../engine/peer-link.ts'
 import { LearnerWatch } from '../../parts/leading/learner-watch.ts'
 import type { LinkDistance } from '../../parts/leading/link-distance.ts'
@@ -39,6 +39,7 @@ import {
   type ReceivedPacket,
 } from '../../parts/peers/packet-channel.ts'
 import { unconditionalCloseBody } from '../../parts/peers/unconditional-close.ts'
+import type { SharedPacket } from '../../parts/log/proposal-memory.ts'
 import { rootDelete, takeoverFenceCxid } from '../../parts/log/takeover-fence.ts'
 import { receiptSession, unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 
@@ -217,11 +218,14 @@ export class LearnerHandler implements Learner, ChannelOwner {
     )
   }
 
-  sendProposal(zxid: Zxid, bytes: Uint8Array): void {
+  /** @param packet given for a new proposal */
+  sendProposal(proposal: Proposal, packet?: SharedPacket): void {
+    const { zxid, bytes } = proposal
     assertInvariant(!this.isObserver, 'observers are sent only committed transactions')
     assertInvariant(zxid > this.proposedZxid, 'proposals are sent in order, each once')
     this.proposedZxid = zxid
-    this.feed.send(PacketType.proposal, zxid, bytes)
+    if (packet === undefined) this.feed.send(PacketType.proposal, zxid, bytes)
+    else this.feed.sendNew(PacketType.proposal, proposal, packet)
     this.watch.sent(zxid)
   }
 

@@ -193,8 +193,7 @@ export class LearnerSync {
   #sendOutstanding(handler: LearnerHandler): void {
     const { window } = this.#parts
     if (!handler.isObserver)
-      for (const { zxid, bytes } of window.after(handler.syncedTo))
-        handler.sendProposal(zxid, bytes)
+      for (const proposal of window.after(handler.syncedTo)) handler.sendProposal(proposal)
   }
 
   #report({ serverId, peerLastZxid }: LearnerHandler, plan: SyncPlan): void {
