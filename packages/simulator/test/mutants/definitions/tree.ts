@@ -31,8 +31,9 @@ export const treeMutants: readonly Mutant[] = [
       {
         file: 'tree/src/prepare/op-preparer.ts',
         original: `    if (!hasVersionMark && version !== -1 && version !== node.version) return ErrorCode.BadVersion
-    const { digester } = this.#state`,
-        replacement: '    const { digester } = this.#state',
+    this.#changes.edit(node, context.zxid)
+    node.version =`,
+        replacement: '    this.#changes.edit(node, context.zxid)\n    node.version =',
       },
     ],
   },
