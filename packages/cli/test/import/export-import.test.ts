@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { creatorAcl, openAcl, Perms, ZooKeeper } from '@quorate/client'
+import { counted } from '@quorate/protocol/platform/message-parts'
 import { startServer } from '@quorate/testkit'
 import { run as exportCommand } from '../../src/export/export-command.ts'
 import { run as importCommand } from '../../src/import/import-command.ts'
@@ -124,6 +125,21 @@ describe('export and import', () => {
       (await exported('/used')).output,
       sample.replaceAll('"/app', '"/used').replace('AP8=",', '$&"version":1,'),
     )
+  })
+
+  it('create each node once if a multi is refused while later ones are in flight', async () => {
+    const parents = Array.from({ length: 10 }, (_, at) => `/many/p${at}`)
+    const paths = parents.flatMap((parent) => [
+      parent,
+      ...Array.from({ length: 150 }, (_, at) => `${parent}/n${at}`),
+    ])
+    const nodes = ['/many', ...paths].map((path) => ({ path, data: 'x'.repeat(100), version: 2 }))
+    const file = JSON.stringify({ format: 'quorate-export', version: 3, root: '/many', nodes })
+    await zk.create('/many/p0/n7', Uint8Array.of(1), { createParents: true })
+    const { output } = await imported(file, '--existing', 'skip')
+    assert.equal(output, `Created ${counted(1_508, 'node')} at /many, and kept 3 existing nodes.\n`)
+    assert.equal(await zk.allChildrenNumber('/many'), paths.length)
+    assert.equal((await zk.exists(paths.at(-1)!))?.version, 2)
   })
 
   it('report a refused write, and still remove the temporary ACL entries', async () => {

@@ -1,4 +1,4 @@
-/** Reads an export twice: once to validate all of it, and once for its nodes. It is UTF-8 or, with a byte order mark, UTF-16. */
+/** Validates all of an export, and then yields its nodes, for which a large one is read again. It is UTF-8 or, with a byte order mark, UTF-16. */
 import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { parentOf } from '@quorate/protocol/client/path-relations'
 import { type Progress, reasonOf } from '../reporting.ts'
@@ -23,6 +23,11 @@ export interface Outline {
 /** Reads the uncompressed content from its start. The last chunk is empty, and each is valid only until the next. */
 export type ReadChunks = (progress: Progress | undefined) => Iterable<Buffer>
 
+/** The nodes of an export up to this size stay in memory. */
+const keptBytesMax = 64 * 1_048_576
+/** An estimate of the memory for a node without its text. */
+const nodeBytes = 256
+
 /** @param name what messages call the file */
 export function invalidFile(name: string, cause: unknown): SubtreeError {
   const message = `Cannot import ${name}: ${reasonOf(cause)}. Nothing was written.`
@@ -32,6 +37,7 @@ export function invalidFile(name: string, cause: unknown): SubtreeError {
 export class ExportContent {
   readonly #name: string
   readonly #chunks: ReadChunks
+  #kept: readonly ExportedNode[] | undefined
 
   /** @param name what messages call the file */
   constructor(name: string, chunks: ReadChunks) {
@@ -54,13 +60,17 @@ export class ExportContent {
   }
 
   *nodes(): Generator<ExportedNode> {
-    for (const { text } of this.#pieces(new JsonSplitter())) yield nodeFromJson(JSON.parse(text))
+    if (this.#kept !== undefined) yield* this.#kept
+    else
+      for (const { text } of this.#pieces(new JsonSplitter())) yield nodeFromJson(JSON.parse(text))
   }
 
   #validate(check: (node: ExportedNode, root: string) => void, progress: Progress): Outline {
     const splitter = new JsonSplitter()
     const childCountByPath = new Map<string, number>()
     let first: string | undefined
+    let kept: ExportedNode[] | undefined = []
+    let keptBytes = 0
     // The version may follow the nodes, and an unknown version explains any problem with them.
     let problem: Error | undefined
     for (const { text, line } of this.#pieces(splitter, progress)) {
@@ -71,6 +81,8 @@ export class ExportContent {
         const node = nodeFromJson(parseJson(text))
         addPath(childCountByPath, node.path)
         check(node, (first ??= node.path))
+        if ((keptBytes += nodeBytes + text.length) > keptBytesMax) kept = undefined
+        kept?.push(node)
       } catch (error) {
         problem = new Error(`in the node on line ${line}, ${reasonOf(error)}`)
       }
@@ -78,6 +90,7 @@ export class ExportContent {
     const { root, version } = headOf(parseJson(splitter.end()), splitter.runCount)
     if (problem !== undefined) throw problem
     if (first !== root) throw new Error(`the first node is ${first}, but the root is ${root}`)
+    this.#kept = kept
     return { root, version, childCountByPath }
   }
 

@@ -40,7 +40,8 @@ export class MissingSequences {
     const childCount = this.#outline.childCountByPath.get(path) ?? 0
     // The server would delete an empty container that has had a child.
     if (type === 'container' && childCount === 0) return 0
-    const numbered = this.#numberedByParent.get(path) ?? []
+    const numbered = this.#numberedByParent.get(path)
+    if (numbered === undefined) return sequence > childCount ? sequence : 0
     // In a later version, only an edit leaves a parent without its counter, so a guess needs more evidence.
     const isUnknown = sequence === 0 && this.#outline.version === 1
     const wanted = passingNearby(

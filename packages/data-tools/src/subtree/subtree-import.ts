@@ -77,7 +77,7 @@ export class SubtreeImport {
       await createAncestors(writer, root, options, reporter)
       for (const node of this.#content.nodes()) {
         if (writer.failure !== undefined) break
-        const moved = { ...placed(node, outline.root, options), sequence: sequences.of(node) }
+        const moved = placed(node, outline.root, options, sequences.of(node))
         await writer.write(
           unversioned.has(moved.path) ? { ...moved, version: 0 } : moved,
           outline.childCountByPath.get(node.path) !== 0,
@@ -124,19 +124,19 @@ export class SubtreeImport {
 }
 
 function movedPath(path: string, root: string, to = root): string {
+  if (to === root) return path
   return path === root ? to : childPath(to, path.slice(root === '/' ? 1 : root.length + 1))
 }
 
 function placed(
   node: ExportedNode,
   root: string,
-  { to, defaultAcl: acl, writesAcls }: ImportOptions,
+  { to, defaultAcl, writesAcls }: ImportOptions,
+  sequence = node.sequence,
 ): ExportedNode {
-  return {
-    ...node,
-    path: movedPath(node.path, root, to),
-    acl: acl ?? (writesAcls ? node.acl : undefined),
-  }
+  const { data, type, ttl, version } = node
+  const acl = defaultAcl ?? (writesAcls ? node.acl : undefined)
+  return { path: movedPath(node.path, root, to), data, type, ttl, version, sequence, acl }
 }
 
 /** A server closes the connection of a request that is too large, without a reason. */
