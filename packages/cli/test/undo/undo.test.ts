@@ -185,6 +185,39 @@ test('concurrent changes are reported and kept, even of a node that has its vers
   assert.deepEqual([value, stat.version], ['old', 2])
 })
 
+test('a conflict in one batch is not blamed on the nodes of the batches behind it', async (t) => {
+  await zk.create('/p', 'old')
+  for (const parent of ['/p/a', '/p/b']) {
+    await zk.create(parent, 'old')
+    await zk.create(`${parent}/small`, 'old')
+    for (let i = 0; i < 6; i++) await zk.create(`${parent}/x${i}`, 'x'.repeat(3_000))
+  }
+  const state = await stateOf(zk, '/p')
+  const time = await mark()
+  await zk.delete('/p', { recursive: true })
+  beforeWrites(t, () => zk.create('/p', 'theirs'))
+  const { code, output } = await undo('/p', time, '--yes', '--json', '--jute-maxbuffer', '4096')
+  const { conflicts } = JSON.parse(output) as UndoResult
+  assert.deepEqual([code, conflicts.map(({ path }) => path)], [1, ['/p']])
+  await assertState(zk, '/p', state.set('/p', state.get('/p')!.replace('old', 'theirs')))
+})
+
+test('queue items come back in their order, also after a conflict', async (t) => {
+  const items: string[] = []
+  await zk.create('/fifo')
+  for (let i = 0; i < 40; i++)
+    items.push(await zk.create('/fifo/n-', 'x'.repeat(500), { sequential: true }))
+  const time = await mark()
+  for (const item of items) await zk.delete(item)
+  beforeWrites(t, () => zk.create(items[0], 'theirs'))
+  await undo('/fifo', time, '--yes', '--jute-maxbuffer', '8192')
+  const czxids = await Promise.all(items.map(async (item) => (await zk.exists(item))!.czxid))
+  assert.deepEqual(
+    czxids,
+    czxids.toSorted((a, b) => a - b),
+  )
+})
+
 test('an ACL change or a delete during the comparison is reported and kept', async (t) => {
   const paths = ['/m/closed', '/m/deleted']
   for (const path of ['/m', ...paths]) await zk.create(path, 'old')

@@ -7,7 +7,7 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { sequenceMarker } from '@quorate/tree/prepare/sequential-path'
 import { versionMark } from '@quorate/tree/prepare/write-request'
-import { sequenceOf, depthOf, type NodeState } from './node-states.ts'
+import { sequenceOf, type NodeState } from './node-states.ts'
 import type { CounterLimits } from './sequence-counters.ts'
 import { overwrites, type Step } from './undo-plan.ts'
 
@@ -30,20 +30,22 @@ export function deleteOf({ path, live }: Step): MultiOp {
 
 export function writesOf(step: Step, limits: RequestLimits): MultiOp[] {
   const { path, past, live, creates, interimAcl, version } = step
-  if (creates)
-    return raising(createOf(path, { ...past!, acl: interimAcl ?? past!.acl }), version, limits)
+  if (creates) {
+    const node = interimAcl === undefined ? past! : { ...past!, acl: interimAcl }
+    return raising(createOf(path, node), version, limits)
+  }
   if (!overwrites(step)) return []
   const set = { type: OpCode.setData, path, data: past!.value, version: live!.stat.version }
   return raising(set, version, limits)
 }
 
 export function createOf(path: string, { value: data, acl, kind }: NodeState): ValueWrite {
-  const node = { path, data, acl }
-  if (kind?.ttl !== undefined)
-    return { type: OpCode.createTTL, ...node, flags: CreateMode.persistentWithTtl, ttl: kind.ttl }
+  const { ttl } = kind ?? {}
+  if (ttl !== undefined)
+    return { type: OpCode.createTTL, path, data, acl, flags: CreateMode.persistentWithTtl, ttl }
   if (kind?.type === 'container')
-    return { type: OpCode.createContainer, ...node, flags: CreateMode.container }
-  return { type: OpCode.create, ...node, flags: CreateMode.persistent }
+    return { type: OpCode.createContainer, path, data, acl, flags: CreateMode.container }
+  return { type: OpCode.create, path, data, acl, flags: CreateMode.persistent }
 }
 
 /** Adds the write that raises the version, if one is needed. Change streams show both, so both have the value unless it is long. */
@@ -63,7 +65,8 @@ export function markersOf(steps: readonly Step[]): MultiOp[] {
   const queues = [...childrenByParent.keys()].flatMap((it) =>
     it && it.hasSequentialChild ? it : [],
   )
-  return [...new Set([...steps, ...queues])].flatMap((step): MultiOp[] => {
+  const raised = [...steps, ...queues].filter(({ sequence }) => sequence > 0)
+  return [...new Set(raised)].flatMap((step): MultiOp[] => {
     const count = childrenByParent.get(step)?.length ?? 0
     const reached = count + (step.creates || !step.live ? 0 : sequenceOf(step.live.stat))
     if (step.sequence <= (step.hasSequentialChild ? 0 : reached)) return []
@@ -98,11 +101,13 @@ export function bytesOf(ops: readonly MultiOp[], chroot: string): number {
  * possible, because the servers delete empty containers and TTL nodes.
  */
 export function split(steps: readonly Step[], isDeleting: boolean): readonly (readonly Step[])[] {
-  let best = { at: 1, cost: Infinity }
+  let bestAt = 1
+  let bestCost = Infinity
   for (let at = 1; at < steps.length; at++) {
-    if (steps[at]!.parent === steps[at - 1]) continue
-    const cost = depthOf(steps[isDeleting ? at - 1 : at]!.path) + Math.abs(at / steps.length - 0.5)
-    if (cost < best.cost) best = { at, cost }
+    const cost = steps[isDeleting ? at - 1 : at]!.depth + Math.abs(at / steps.length - 0.5)
+    if (cost >= bestCost || steps[at]!.parent === steps[at - 1]) continue
+    bestAt = at
+    bestCost = cost
   }
-  return [steps.slice(0, best.at), steps.slice(best.at)]
+  return [steps.slice(0, bestAt), steps.slice(bestAt)]
 }

@@ -4,6 +4,7 @@ import { type Acl, Perms } from '@quorate/client'
 import { isAtOrBelow, parentOf } from '@quorate/protocol/client/path-relations'
 import { maskDigests } from '@quorate/tree/acl/acl-check'
 import {
+  depthOf,
   isAbove,
   isUnwritten,
   sequenceOf,
@@ -20,6 +21,7 @@ import { denied, UndoError } from './undo-error.ts'
 /** What happens to one node. A node that is deleted and created gets its earlier type back. */
 export interface Step {
   readonly path: string
+  readonly depth: number
   readonly parent: Step | undefined
   readonly past: PastNode | undefined
   readonly live: LiveNode | undefined
@@ -108,9 +110,10 @@ function stepsOf({ past, live }: States): Step[] {
     .map(({ path, node }) => {
       while (ancestors.length > 0 && !isAtOrBelow(path, ancestors.at(-1)!.path)) ancestors.pop()
       const parent = ancestors.at(-1)?.path === parentOf(path) ? ancestors.at(-1) : undefined
+      const depth = parent === undefined ? depthOf(path) : parent.depth + 1
       // prettier-ignore
       const step: Step = {
-        path, parent, past: node, live: live.get(path), deletes: false, creates: false, changes: [], version: 0, sequence: 0, interimAcl: undefined,
+        path, depth, parent, past: node, live: live.get(path), deletes: false, creates: false, changes: [], version: 0, sequence: 0, interimAcl: undefined,
         createdCount: 0, deletedCount: 0, hasSequentialChild: false, isKept: false, problem: undefined, conflict: undefined,
       }
       ancestors.push(step)

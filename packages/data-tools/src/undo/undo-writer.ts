@@ -3,6 +3,7 @@
  *
  * 1. A node gets its earlier ACL only once it has its earlier value, and that value only under its interim ACL.
  * 2. Every write may be sent twice, so a lost connection needs no record of what was applied.
+ * 3. A refusal is attributed to a node only if its batch was made and sent after all earlier batches had been concluded.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, ZooKeeperError } from '@quorate/client'
@@ -12,7 +13,6 @@ import type { MultiOp } from '@quorate/protocol/client/multi-records'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import {
   type Client,
-  depthOf,
   inParallel,
   isAbove,
   itemOf,
@@ -35,6 +35,8 @@ import { concurrentChange, dropVersion, hasValue, overwrites, type Step } from '
 
 const batchStepsMax = 2_000
 const batchBytesMax = 256 * 1_024
+/** The server applies one batch while it syncs another, and while the client builds the next. */
+const batchesInFlightMax = 4
 const attemptsMax = 5
 const conflicts = new Set([
   'BadVersion',
@@ -52,6 +54,25 @@ const refusals = new Set([
   'QuotaExceeded',
   'Unimplemented',
 ])
+
+/** The steps of one multi. */
+interface Batch {
+  readonly steps: readonly Step[]
+  readonly isDeleting: boolean
+  /** The steps that write an existing node. Each has one of the `checks`. */
+  readonly guarded: readonly Step[]
+  readonly checks: readonly MultiOp[]
+  readonly writes: readonly MultiOp[]
+  readonly markers: readonly MultiOp[]
+  readonly bytes: number
+}
+
+interface SentBatch extends Pick<Batch, 'steps' | 'isDeleting'> {
+  /** The code of the failure, if any. */
+  readonly reply: Promise<string | undefined>
+  /** Earlier batches were in flight, so it may fail only because one of them has. */
+  readonly isEarly: boolean
+}
 
 export class UndoWriter {
   readonly #zk: Client
@@ -94,11 +115,11 @@ export class UndoWriter {
   /** The history records a deleted node's last ACL for later undos, so a node loses its interim ACL once its children are gone. */
   async #delete(childrenFirst: readonly Step[]): Promise<void> {
     const opened = childrenFirst.filter((step) => this.#interim.has(step))
-    const openedByDepth = Map.groupBy(opened, ({ path }) => depthOf(path))
+    const openedByDepth = Map.groupBy(opened, (step) => step.depth)
     let remaining = childrenFirst
     for (const depth of [...openedByDepth.keys()].toSorted((a, b) => b - a)) {
-      const deeper = remaining.filter(({ path }) => depthOf(path) > depth)
-      remaining = remaining.filter(({ path }) => depthOf(path) <= depth)
+      const deeper = remaining.filter((step) => step.depth > depth)
+      remaining = remaining.filter((step) => step.depth <= depth)
       await this.#write(deeper, true)
       await inParallel(openedByDepth.get(depth)!, async (step) => {
         const { problem } = step
@@ -111,11 +132,70 @@ export class UndoWriter {
   }
 
   async #write(planned: readonly Step[], isDeleting: boolean): Promise<void> {
-    for (const step of planned)
-      if (this.#missing.has(step.parent)) this.#lose(step, 'its parent is missing')
-    const steps = planned.filter(({ problem }) => problem === undefined)
-    if (steps.length === 0) return
-    const code = steps.length > batchStepsMax ? 'split' : await this.#send(steps, isDeleting)
+    const sent: SentBatch[] = []
+    const concludeUntil = async (count: number): Promise<void> => {
+      while (sent.length > count) await this.#conclude(sent.shift()!)
+    }
+    try {
+      for (const batch of this.#batches(planned, isDeleting)) {
+        const isEarly = sent.length > 0
+        const isAlone = this.#needsOrder(batch)
+        if (isAlone && isEarly) {
+          await concludeUntil(0)
+          await this.#write(batch.steps, isDeleting)
+          continue
+        }
+        const reply = this.#send(batch)
+        // Its error is thrown when its turn comes.
+        reply.catch(() => {})
+        sent.push({ steps: batch.steps, isDeleting, reply, isEarly })
+        await concludeUntil(isAlone ? 0 : batchesInFlightMax - 1)
+      }
+      await concludeUntil(0)
+    } finally {
+      await Promise.allSettled(sent.map(({ reply }) => reply))
+    }
+  }
+
+  /** Each batch is made when it is needed, without the steps that have a problem by then. */
+  *#batches(planned: readonly Step[], isDeleting: boolean): Generator<Batch> {
+    const bytesMax = Math.min(batchBytesMax, this.#options.requestBytesMax / 2)
+    const parts = [planned]
+    for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
+      for (const step of this.#missing.size > 0 ? part : [])
+        if (this.#missing.has(step.parent)) this.#lose(step, 'its parent is missing')
+      const steps = part.filter(({ problem }) => problem === undefined)
+      if (steps.length === 0) continue
+      const batch = steps.length > batchStepsMax ? undefined : this.#batchOf(steps, isDeleting)
+      if (batch !== undefined && (steps.length === 1 || batch.bytes <= bytesMax)) yield batch
+      else parts.push(...split(steps, isDeleting).toReversed())
+    }
+  }
+
+  #batchOf(steps: readonly Step[], isDeleting: boolean): Batch {
+    const guarded = steps.filter((step) => isDeleting || overwrites(step))
+    const checks = guarded.map((step) => checkOf(step.path, this.#expected(step)))
+    const writes: MultiOp[] = []
+    for (const step of steps)
+      if (isDeleting) writes.push(deleteOf(step))
+      else writes.push(...writesOf(step, this.#options))
+    const markers = isDeleting ? [] : markersOf(steps)
+    const bytes = bytesOf([...checks, ...writes, ...markers], this.#options.chroot)
+    return { steps, isDeleting, guarded, checks, writes, markers, bytes }
+  }
+
+  /** Queue items must not overtake those of a refused batch, and the other cases take several requests. */
+  #needsOrder({ steps, bytes }: Batch): boolean {
+    return (
+      !this.#checksStats ||
+      bytes > this.#options.requestBytesMax ||
+      steps.some(({ parent }) => parent?.hasSequentialChild)
+    )
+  }
+
+  async #conclude({ steps, isDeleting, reply, isEarly }: SentBatch): Promise<void> {
+    const code = await reply
+    if (code !== undefined && isEarly) return await this.#write(steps, isDeleting)
     // An Apache ZooKeeper leader reads the new version as the expected one, and checks the WRITE permission.
     if (
       !isDeleting &&
@@ -155,17 +235,10 @@ export class UndoWriter {
   }
 
   /** @returns the code of the failure, if any */
-  async #send(steps: readonly Step[], isDeleting: boolean): Promise<string | undefined> {
-    const { chroot, requestBytesMax } = this.#options
-    const guarded = steps.filter((step) => isDeleting || overwrites(step))
-    const checks = guarded.map((step) => checkOf(step.path, this.#expected(step)))
-    const writes = isDeleting
-      ? steps.map(deleteOf)
-      : steps.flatMap((it) => writesOf(it, this.#options))
-    const markers = isDeleting ? [] : markersOf(steps)
-    const bytes = bytesOf([...checks, ...writes, ...markers], chroot)
-    if (steps.length > 1 && bytes > Math.min(batchBytesMax, requestBytesMax / 2)) return 'split'
-    if (bytes > requestBytesMax && !isDeleting) return await this.#sendLarge(steps[0]!)
+  async #send(batch: Batch): Promise<string | undefined> {
+    const { steps, isDeleting, guarded, checks, writes, markers, bytes } = batch
+    if (bytes > this.#options.requestBytesMax && !isDeleting)
+      return await this.#sendLarge(steps[0]!)
     const commit = async (ops: readonly MultiOp[]): Promise<string | undefined> => {
       if (ops.length === 0) return undefined
       if (this.#checksStats && checks.length > 0) {
