@@ -37,7 +37,8 @@ export class BurstFinder {
   readonly #openBySession = new Map<bigint, Burst>()
   readonly #writeZxidBySession = new Map<bigint, number>()
   /** The writes that can be an undo's, by the value's length and the path. */
-  readonly #timeByWrite = new Map<string, number>()
+  readonly #timeByPathByLength = new Map<number, Map<string, number>>()
+  #writeCount = 0
   /** They are indexed when an older delete appears. Often there is none, as for the writes that have first created the subtree. */
   #unindexed: Write[] = []
 
@@ -51,8 +52,10 @@ export class BurstFinder {
   add(change: Change, atMs: number, isAlone: boolean): Run | undefined {
     const { type, path, zxid, stat, session = 0n } = change
     if (session === 0n || !isAtOrBelow(path, this.#root) || isMarker(path)) return undefined
-    if (type === ChangeType.deleted)
-      return this.#extend(this.#burstOf(change, atMs, isAlone), change, atMs)
+    if (type === ChangeType.deleted) {
+      const isItem = this.#isItem(path)
+      return this.#extend(this.#burstOf(change, atMs, { isAlone, isItem }), change, atMs, isItem)
+    }
     if (session !== hiddenSession && this.#openBySession.has(session))
       this.#writeZxidBySession.set(session, zxid)
     const isProduced = isAlone && this.#isItem(path)
@@ -69,22 +72,18 @@ export class BurstFinder {
     return this.#bursts.map(withYoungCount)
   }
 
-  #extend(burst: Burst, change: Change, atMs: number): Run {
+  #extend(burst: Burst, change: Change, atMs: number, isItem: boolean): Run {
     const { path, zxid, stat, session = 0n } = change
     const { run } = burst
     const next = run.bursts[0]!.first
-    const parent = parentOf(path)
-    const isItem = this.#isItem(path)
     if (stat.cversion !== 0 && !isItem && run.parents.size < parentCountMax) run.parents.add(path)
-    run.isRecursive ||= path === this.#root || run.parents.has(parent)
+    run.isRecursive ||= path === this.#root || run.parents.has(parentOf(path))
     run.hasOtherWrites ||= (this.#writeZxidBySession.get(session) ?? Infinity) < next.zxid
     if (stat.ephemeralOwner === 0n) {
-      const isSibling = parent === parentOf(next.path) && !this.#isItem(parent)
-      const isOutOfOrder = isSibling && path > next.path && stat.czxid >= next.stat.czxid
-      run.isInQueueOrder &&= isItem && !isOutOfOrder
+      run.isInQueueOrder &&= isItem && !this.#isOutOfOrder(change, next)
       if (run.undoneMs < Infinity) {
-        this.#indexWrites()
-        const writtenMs = this.#timeByWrite.get(`${stat.dataLength} ${path}`) ?? Infinity
+        if (this.#unindexed.length > 0) this.#indexWrites()
+        const writtenMs = this.#timeByPathByLength.get(stat.dataLength)?.get(path) ?? Infinity
         run.undoneMs = Math.max(run.undoneMs, writtenMs)
       }
       run.nodeCount = burst.czxids.push(stat.czxid)
@@ -100,16 +99,27 @@ export class BurstFinder {
     return Number.isInteger(Math.log2(run.nodeCount)) ? withYoungCount(burst) : run
   }
 
-  #burstOf(change: Change, atMs: number, isAlone: boolean): Burst {
+  #isOutOfOrder({ path, stat }: Change, next: Change): boolean {
+    const parent = parentOf(path)
+    const isSibling = parent === parentOf(next.path) && !this.#isItem(parent)
+    return isSibling && path > next.path && stat.czxid >= next.stat.czxid
+  }
+
+  #burstOf(
+    change: Change,
+    atMs: number,
+    { isAlone, isItem }: Readonly<Record<'isAlone' | 'isItem', boolean>>,
+  ): Burst {
     const { path, zxid, stat, session = 0n } = change
     let burst = this.#openBySession.get(session)
     let precedesBatch = false
     if (burst !== undefined) {
-      const isItem = this.#isItem(path)
       const isParent = path === this.#root || (stat.cversion !== 0 && !isItem)
       const isRebuilt = isParent && burst.czxidMin > zxid
-      const isSibling = parentOf(path) === parentOf(burst.run.bursts[0]!.first.path)
-      const isQueueHead = isItem && isSibling && stat.czxid < burst.itemCzxidMin
+      const isQueueHead =
+        isItem &&
+        stat.czxid < burst.itemCzxidMin &&
+        parentOf(path) === parentOf(burst.run.bursts[0]!.first.path)
       precedesBatch = isAlone && isQueueHead && burst.startsWithBatch
       if (burst.run.startMs - atMs <= pauseMsMax && !isRebuilt && !precedesBatch) return burst
     }
@@ -128,9 +138,13 @@ export class BurstFinder {
   }
 
   #indexWrites(): void {
-    for (const { path, dataLength, atMs } of this.#unindexed)
-      if (this.#timeByWrite.size < this.#writeCountMax)
-        this.#timeByWrite.set(`${dataLength} ${path}`, atMs)
+    for (const { path, dataLength, atMs } of this.#unindexed) {
+      if (this.#writeCount >= this.#writeCountMax) break
+      const timeByPath = this.#timeByPathByLength.get(dataLength) ?? new Map<string, number>()
+      const { size } = timeByPath
+      if (size === 0) this.#timeByPathByLength.set(dataLength, timeByPath)
+      this.#writeCount += timeByPath.set(path, atMs).size - size
+    }
     this.#unindexed = []
   }
 

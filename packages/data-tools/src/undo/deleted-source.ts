@@ -23,6 +23,7 @@ import {
   isMarker,
   isUnwritten,
   itemOf,
+  type PastNode,
   type PastNodes,
   readLive,
   sequenceOf,
@@ -74,12 +75,7 @@ export async function compareWithRun(
         path,
         'two deleted nodes had this name, and only the older one can come back',
       )
-    const sequence = changes.reduce((most, { stat }) => Math.max(most, sequenceOf(stat)), 0)
-    const lastStats = changes.filter(isDeletion).map(({ stat }) => stat)
-    const node = stateBefore(deletion, deletion, {
-      sequence,
-      highest: lastStats.reduceRight(higherOf),
-    })
+    const node = stateBefore(deletion, deletion, usedBy(changes))
     const now = live.get(path)
     const isWanted = !isDeletedAgain && (deletion.session === 0n || isInRun(run, deletion))
     if (now === undefined) {
@@ -111,7 +107,7 @@ export async function compareWithRun(
   // The children of an old item must not appear in a new one.
   for (const path of takenItems.size > 0 ? past.keys() : [])
     if ([...ancestorsOf([path], history.scope)].some((it) => takenItems.has(it))) past.delete(path)
-  for (const path of ancestorsOf(past.keys(), history.scope)) {
+  for (const path of gone.size > 0 ? ancestorsOf(past.keys(), history.scope) : []) {
     if (gone.has(path)) past.set(path, gone.get(path))
     gone.delete(path)
   }
@@ -121,6 +117,18 @@ export async function compareWithRun(
       `The undo leaves out ${counted(gone.size, 'node')}, such as ${example}, that came back and got deleted again.`,
     )
   return { past, live, additive: { conflictByPath, ownAcls } }
+}
+
+/** The counter and the version that the nodes at one path have reached. */
+function usedBy(changes: readonly Change[]): Pick<PastNode, 'sequence' | 'highest'> {
+  let sequence = 0
+  let highest: Stat | undefined
+  for (let at = changes.length - 1; at >= 0; at--) {
+    const change = changes[at]!
+    sequence = Math.max(sequence, sequenceOf(change.stat))
+    if (isDeletion(change)) highest = higherOf(highest, change.stat)
+  }
+  return { sequence, highest }
 }
 
 /** Whether a node at or below the item's path stems from a re-created queue that no undo had marked yet. */
@@ -241,9 +249,10 @@ async function readLaterChanges(
 
 /** An undo passes the version of a later node at the path, if that version is not lower than the restored node's. */
 function* raisedVersionsOf(changesByPath: Aftermath['changesByPath']): Generator<string> {
-  for (const [path, [deletion, ...later]] of changesByPath)
-    for (const { type, stat } of later) {
-      const isPassed = type === ChangeType.deleted && !isAbove(deletion!.stat.version, stat.version)
+  for (const changes of changesByPath.values())
+    for (const { type, path, stat } of changes.slice(1)) {
+      const isPassed =
+        type === ChangeType.deleted && !isAbove(changes[0]!.stat.version, stat.version)
       if (isPassed && stat.version !== 0) yield versionKey(path, (stat.version + 1) | 0)
     }
 }

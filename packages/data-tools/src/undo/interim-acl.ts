@@ -14,7 +14,7 @@ export class UserRights {
   }
 
   has(acl: readonly Acl[], needed: number): boolean {
-    if (this.#identities.some(({ scheme }) => scheme === 'super')) return true
+    if (needed === 0 || this.#identities.some(({ scheme }) => scheme === 'super')) return true
     const perms = acl.reduce((sum, it) => sum | (this.#matches(it.id) ? it.perms : 0), 0)
     return (perms & needed) === needed
   }

@@ -4,7 +4,7 @@
  * 1. Every walk begins at the server, so it has the changes that were made since the first one.
  * 2. A walk yields each change once, newest first, wherever the pages of the two walks end.
  */
-import { ChangeStatus } from '@quorate/protocol/client/change-records'
+import { ChangeStatus, ChangeType } from '@quorate/protocol/client/change-records'
 import type { SubtreePage } from '@quorate/protocol/client/subtree-records'
 import type { Change } from './history-pages.ts'
 
@@ -44,9 +44,20 @@ export class KeptPages {
   async *#keep(group: number, fresh: FreshPages): AsyncGenerator<ChangePage> {
     const kept: ChangePage[] = []
     this.#pagesByGroup.set(group, kept)
+    let isKeeping = true
+    /** How many more deletions than other changes are kept. */
+    let surplus = 0
     for await (const each of fresh(null)) {
-      this.#freeBytes -= bytesOf(each.page)
-      if (this.#freeBytes >= 0 && each.page.extent !== undefined) kept.push(each)
+      const { page, changes } = each
+      if (isKeeping) {
+        const { length } = changes.filter(({ type }) => type === ChangeType.deleted)
+        // What precedes a large delete is seldom needed again.
+        const isEarlier = length === 0 && changes.length > 0 && surplus > changes.length
+        surplus += 2 * length - changes.length
+        isKeeping =
+          !isEarlier && page.extent !== undefined && (this.#freeBytes -= bytesOf(page)) >= 0
+      }
+      if (isKeeping) kept.push(each)
       yield each
     }
   }

@@ -161,8 +161,8 @@ export async function readLive(
 ): Promise<LiveNodes> {
   let bytes = 0
   const live: LiveNodes = new Map()
-  const pathsByDepth: (Set<string> | undefined)[] = []
-  const add = (path: string): unknown => (pathsByDepth[depthOf(path)] ??= new Set()).add(path)
+  const pathsByDepth: (string[] | undefined)[] = []
+  const add = (path: string): unknown => (pathsByDepth[depthOf(path)] ??= []).push(path)
   const read = async (path: string): Promise<void> => {
     const node = await readNode(zk, path)
     if (node === undefined) return
@@ -173,10 +173,9 @@ export async function readLive(
   }
   for (const path of paths) add(path)
   for (const [depth, level = []] of pathsByDepth.entries()) {
-    const isMissing = (parent: string): boolean =>
-      !live.has(parent) && pathsByDepth[depth - 1]?.has(parent) === true
-    const unknown = [...level].filter((path) => !isMissing(parentOf(path)))
-    await inParallel(unknown, (path) =>
+    const missing = new Set(pathsByDepth[depth - 1]?.filter((path) => !live.has(path)))
+    const unknown = new Set(level.filter((path) => !missing.has(parentOf(path))))
+    await inParallel([...unknown], (path) =>
       read(path).catch((error: unknown) => {
         throw hasCode(error, 'NoAuth') ? denied(path) : error
       }),

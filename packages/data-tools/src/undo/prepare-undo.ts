@@ -146,10 +146,9 @@ async function compareWithHistory(history: HistorySource, point: Point): Promise
 
 /** A lost parent of other nodes comes back unwritten, with its ACL, so that a later undo from a backup can fill it. */
 function setLostAside({ past, live }: States, scope: Scope, { partial }: Options): Losses {
-  const lost = [...past]
-    .filter(([, node]) => node?.isLost)
-    .map(([path]) => path)
-    .toSorted()
+  const lost: string[] = []
+  for (const [path, node] of past) if (node?.isLost) lost.push(path)
+  lost.sort()
   const losses = { lost, forgotten: lost.filter((path) => past.get(path)!.isForgotten) }
   if (lost.length === 0) return losses
   if (!partial) throw lossError(losses)

@@ -50,16 +50,16 @@ export function reportOf(steps: readonly Step[], findings: Findings): UndoReport
     sound.filter(test).map(({ path }) => path)
   return {
     create: paths(({ creates }) => creates),
-    change: sound.flatMap(({ path, changes: fields }) =>
-      fields.length > 0 ? { path, fields } : [],
-    ),
+    change: sound
+      .filter(({ changes }) => changes.length > 0)
+      .map(({ path, changes: fields }) => ({ path, fields })),
     delete: paths(({ deletes }) => deletes),
     keep: paths(({ isKept }) => isKept),
     ...findings,
     conflicts: findings.conflicts.concat(
-      steps.flatMap(({ path, conflict, problem: reason = conflict }) =>
-        reason === undefined ? [] : { path, reason },
-      ),
+      steps
+        .filter(({ problem, conflict }) => (problem ?? conflict) !== undefined)
+        .map(({ path, problem, conflict }) => ({ path, reason: problem ?? conflict! })),
     ),
   }
 }
