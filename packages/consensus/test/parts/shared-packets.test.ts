@@ -7,9 +7,10 @@ import { ProposalWindow } from '../../src/parts/log/proposal-window.ts'
 import { PacketChannel } from '../../src/parts/peers/packet-channel.ts'
 import { FakeLink } from '../world/fake-link.ts'
 
+const ignore = () => {}
+
 function setup() {
   const link = new FakeLink()
-  const ignore = () => {}
   const channel = new PacketChannel(link, {
     packetReceived: ignore,
     rawReceived: () => -1,

@@ -251,10 +251,10 @@ describe('locks', () => {
     const first = await api.ok<LockList>('GET locks', { path: '/paged', limit: 1 })
     const second = await api.ok<LockList>('GET locks', { path: '/paged', after: first.next! })
     assert.deepEqual(
-      [first, second].map((page) => [
-        page.locks.map(({ path }) => path),
-        page.deniedCount,
-        page.next,
+      [first, second].map((list) => [
+        list.locks.map(({ path }) => path),
+        list.deniedCount,
+        list.next,
       ]),
       [
         [['/paged/a'], 0, '/paged/a'],
