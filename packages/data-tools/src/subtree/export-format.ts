@@ -42,21 +42,40 @@ export function headLine(root: string): string {
   return `{"format":"${formatName}","version":${formatVersion},"root":${printableJson(root)},"nodes":[`
 }
 
-export function nodeToJson(node: ExportedNode): string {
-  const { path, data, acl, type, ttl, version = 0, sequence = 0 } = node
-  return printableJson({
-    path,
-    ...dataFields(data, 'data'),
-    type: type === 'persistent' ? undefined : type,
-    ttl,
-    version: version === 0 ? undefined : version,
-    sequence: sequence > 0 ? sequence : undefined,
-    acl: acl?.map(({ id, perms }) => ({
-      scheme: id.scheme,
-      id: id.id,
-      perms: (perms & ~allPerms) === 0 ? permsText(perms) : perms,
-    })),
-  })
+/** Encodes the nodes of one export. Neighbours mostly have the same ACL, which is then encoded once. */
+export class NodeEncoder {
+  #acl: readonly Acl[] = []
+  #aclJson = '[]'
+
+  toJson({ path, data, acl, type, ttl, version = 0, sequence = 0 }: ExportedNode): string {
+    const json = printableJson({
+      path,
+      ...dataFields(data, 'data'),
+      type: type === 'persistent' ? undefined : type,
+      ttl,
+      version: version === 0 ? undefined : version,
+      sequence: sequence > 0 ? sequence : undefined,
+    })
+    return acl === undefined ? json : `${json.slice(0, -1)},"acl":${this.#aclToJson(acl)}}`
+  }
+
+  #aclToJson(acl: readonly Acl[]): string {
+    const isSame =
+      acl.length === this.#acl.length &&
+      this.#acl.every(({ perms, id }, at) => {
+        const other = acl[at]!
+        return perms === other.perms && id.scheme === other.id.scheme && id.id === other.id.id
+      })
+    if (isSame) return this.#aclJson
+    this.#acl = acl
+    return (this.#aclJson = printableJson(
+      acl.map(({ id, perms }) => ({
+        scheme: id.scheme,
+        id: id.id,
+        perms: (perms & ~allPerms) === 0 ? permsText(perms) : perms,
+      })),
+    ))
+  }
 }
 
 /** @throws Error that says which field is wrong */

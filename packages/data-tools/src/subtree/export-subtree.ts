@@ -1,6 +1,6 @@
 /** Writes a subtree as the lines of an export file. */
 import { counted, type Reporter } from '../reporting.ts'
-import { type Client, headLine, isSystemPath, nodeCountMax, nodeToJson } from './export-format.ts'
+import { type Client, headLine, isSystemPath, nodeCountMax, NodeEncoder } from './export-format.ts'
 import { SubtreeError } from './subtree-error.ts'
 import { SubtreeReader } from './subtree-reader.ts'
 
@@ -37,6 +37,7 @@ export async function exportSubtree(
       warn(`Left out ${path} and its descendants: ${reason}.`)
     },
   })
+  const encoder = new NodeEncoder()
   let count = 0
   // A line is written when it is known whether a comma follows it.
   let line = headLine(root)
@@ -44,7 +45,7 @@ export async function exportSubtree(
     for await (const nodes of reader.nodes(root)) {
       for (const node of nodes) {
         write(count++ === 0 ? line : `${line},`)
-        line = nodeToJson(node)
+        line = encoder.toJson(node)
       }
       if (count > nodeCountMax)
         throw new SubtreeError(
