@@ -59,8 +59,6 @@ import {
   type ForgetReply,
   subtreeHistoryRequest,
   type SubtreeHistoryRequest,
-  subtreePage,
-  type SubtreePage,
 } from '@quorate/protocol/client/subtree-records'
 import { AddWatchMode, type WatcherType } from '@quorate/protocol/client/watch-event'
 import type { Codec, Decoded } from '@quorate/protocol/jute/codec'
@@ -230,12 +228,15 @@ export function getHistory(
   return { ...read(OpCode.getHistory, path, request, historyPage), capability: Capability.changes }
 }
 
+/** The result is the encoded SubtreePage. */
 export function getSubtreeHistory(
   path: NodePath,
   fields: SubtreeHistoryRequest,
-): Operation<SubtreePage> {
+): Operation<Uint8Array> {
   const request = [subtreeHistoryRequest, { ...fields, path: path.server }] as const
-  const base = read(OpCode.getSubtreeHistory, path, request, subtreePage)
+  const base = read(OpCode.getSubtreeHistory, path, request, {
+    decode: ({ bytes, position, end }) => bytes.subarray(position, end),
+  })
   return { ...base, capability: Capability.subtreeHistory }
 }
 

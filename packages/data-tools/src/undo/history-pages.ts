@@ -1,6 +1,6 @@
 /** Reads a subtree's history backwards, from each partition group that has a part of it. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { readSubtreePage } from '@quorate/client/changes/undo-calls'
+import { type PageHooks, readSubtreePage } from '@quorate/client/changes/undo-calls'
 import { hasCode } from '@quorate/client/zookeeper-error'
 import { ChangeStatus } from '@quorate/protocol/client/change-records'
 import type {
@@ -32,6 +32,13 @@ export interface Point {
 
 type Request = Omit<SubtreeHistoryRequest, 'path'>
 
+type WalkRequest = Pick<Request, 'sinceMs' | 'wanted'> & { readonly untilZxid?: Zxid }
+
+interface PendingPage {
+  readonly page: Promise<SubtreePage>
+  next?: PendingPage
+}
+
 const attemptsMax = 10
 
 export class HistoryPages {
@@ -51,7 +58,11 @@ export class HistoryPages {
   }
 
   /** A request for `wanted` changes waits for as long as the server reads its files, and outlasts a lost connection. */
-  async page(request: Request, zk: Client = this.zk): Promise<SubtreePage> {
+  async page(
+    request: Request,
+    zk: Client = this.zk,
+    arrived?: PageHooks['arrived'],
+  ): Promise<SubtreePage> {
     const path = this.scope.top
     const waits = Boolean(request.wanted?.length)
     const progressed = (): void => {
@@ -64,7 +75,8 @@ export class HistoryPages {
     for (let count = 1; ; count++)
       try {
         progressed()
-        const page = await readSubtreePage(zk, { ...request, path }, waits ? progressed : undefined)
+        const hooks = { waiting: waits ? progressed : undefined, arrived }
+        const page = await readSubtreePage(zk, { ...request, path }, hooks)
         this.#readCount += page.records.length
         return page
       } catch (error) {
@@ -80,11 +92,12 @@ export class HistoryPages {
   }
 
   /**
+   * @param request a walk without `wanted` may leave out the changes after `untilZxid`
    * @param visit returns whether it has seen enough of the group
    * @returns the time from which the groups that gave no answer are not needed, or 0 if that is unknown. Undefined if all answered.
    */
   async walk(
-    request: Pick<Request, 'sinceMs' | 'wanted'>,
+    { untilZxid = Infinity, ...request }: WalkRequest,
     visit: (changes: readonly Change[], page: SubtreePage, group: number) => boolean,
     groups: Iterable<number> = [],
   ): Promise<number | undefined> {
@@ -93,7 +106,10 @@ export class HistoryPages {
     for (const group of leftAtMsByGroup.keys()) {
       const fresh = (before: Uint8Array | null): AsyncGenerator<ChangePage> =>
         this.#pages({ ...request, group, before })
-      const pages = request.wanted === undefined ? fresh(null) : this.#kept.read(group, fresh)
+      const pages =
+        request.wanted === undefined
+          ? fresh(this.#kept.cursorFor(group, untilZxid))
+          : this.#kept.read(group, fresh)
       for await (const { page, changes } of pages) {
         for (const { id, leftAtMs } of page.groups)
           leftAtMsByGroup.set(id, Math.max(leftAtMs, leftAtMsByGroup.get(id) ?? 0))
@@ -110,25 +126,34 @@ export class HistoryPages {
       : Math.max(...gaps.map(([id, atMs]) => atMs || leftAtMsByGroup.get(id)!))
   }
 
-  /** From the second page on, the server builds the next page while the caller handles the current one. */
+  /** From the second page on, the server builds the next page while the client decodes and handles the current one. */
   async *#pages(request: Request): AsyncGenerator<ChangePage> {
     const { group } = request
-    let pending = this.page(request)
-    for (let isFirst = true; ; isFirst = false) {
-      const page = await pending
-      const readNext = (): Promise<SubtreePage> => this.page({ ...request, before: page.next })
-      const early = isFirst || isLastPage(page) ? undefined : readNext()
-      if (early !== undefined) {
-        // Nobody waits for it if the caller has seen enough.
-        early.catch(() => {})
-        // The client sends its requests at the end of the event-loop iteration.
-        await nextIteration()
+    let readsAhead = false
+    const read = (before: Uint8Array | null): PendingPage => {
+      const pending: PendingPage = {
+        page: this.page({ ...request, before }, this.zk, async (head) => {
+          if (!readsAhead || isLastPage(head)) return
+          pending.next = read(head.next)
+          // The client sends its requests at the end of the event-loop iteration.
+          await nextIteration()
+        }),
       }
-      const changes = page.records.filter(({ path }) => this.scope.has(path)) as Change[]
-      for (const change of changes) change.group = group
-      yield { page, changes }
-      if (isLastPage(page)) return
-      pending = early ?? readNext()
+      // Nobody waits for it if the caller has seen enough.
+      pending.page.catch(() => {})
+      return pending
+    }
+    try {
+      for (let pending = read(request.before); ; readsAhead = true) {
+        const page = await pending.page
+        const changes = page.records.filter(({ path }) => this.scope.has(path)) as Change[]
+        for (const change of changes) change.group = group
+        yield { page, changes }
+        if (isLastPage(page)) return
+        pending = pending.next ?? read(page.next)
+      }
+    } finally {
+      readsAhead = false
     }
   }
 

@@ -1,11 +1,12 @@
 /**
  * Keeps the newest pages of the first walk through each group's history, because an undo reads the same changes up to three times.
  *
- * 1. Every walk begins at the server, so it has the changes that were made since the first one.
+ * 1. Every walk that reads them begins at the server, so it has the changes that were made since the first one.
  * 2. A walk yields each change once, newest first, wherever the pages of the two walks end.
  */
 import { ChangeStatus, ChangeType } from '@quorate/protocol/client/change-records'
-import type { SubtreePage } from '@quorate/protocol/client/subtree-records'
+import type { SubtreePage, SubtreePageHead } from '@quorate/protocol/client/subtree-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import type { Change } from './history-pages.ts'
 
 export interface ChangePage {
@@ -22,7 +23,7 @@ const keptBytesMaxDefault = 128 * 1_048_576
 /** An estimate of the memory for a change without its path, value and ACL. */
 const changeBytes = 512
 
-export function isLastPage({ status, isComplete, next }: SubtreePage): boolean {
+export function isLastPage({ status, isComplete, next }: SubtreePageHead): boolean {
   return status !== ChangeStatus.ok || isComplete || next === null
 }
 
@@ -39,6 +40,12 @@ export class KeptPages {
     const kept = this.#pagesByGroup.get(group)
     if (kept?.[0] !== undefined) return replay(kept, fresh)
     return this.#keep(group, fresh)
+  }
+
+  /** Where a walk may begin that needs only the changes up to the zxid. Null is the newest change. */
+  cursorFor(group: number, zxid: Zxid): Uint8Array | null {
+    const kept = this.#pagesByGroup.get(group)
+    return kept?.findLast(({ page }) => page.next && page.extent!.zxid > zxid)?.page.next ?? null
   }
 
   async *#keep(group: number, fresh: FreshPages): AsyncGenerator<ChangePage> {

@@ -1,6 +1,7 @@
 /** Fills in the values that changes lack: from earlier writes in the history, then from this server's files, then from the others'. */
 import { ChangeFlag, ChangeType } from '@quorate/protocol/client/change-records'
 import { wantedCountMax } from '@quorate/protocol/client/subtree-records'
+import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { type Change, type HistoryPages, oldestFirst } from './history-pages.ts'
 import { checkCount, type Client, kindOf, type PastNode } from './node-states.ts'
 import { denied } from './undo-error.ts'
@@ -82,6 +83,11 @@ export async function fillValues(pages: HistoryPages, changes: readonly Change[]
     if (changes.some(isMissing)) await withServer(askFiles)
 }
 
+/** No later change has the missing value. */
+function lastWriteZxidOf({ type, zxid, stat }: Change): Zxid {
+  return type === ChangeType.deleted && stat.aversion === 0 ? stat.mzxid : zxid
+}
+
 /** A value is that of the write with the same czxid and version. An ACL change records the value too. */
 async function searchWrites(
   pages: HistoryPages,
@@ -100,8 +106,9 @@ async function searchWrites(
   let leftCount = 0
   for (const { length } of changesByPath.values()) leftCount += length
   if (leftCount === 0) return
+  const untilZxid = missing.reduce((most, it) => Math.max(most, lastWriteZxidOf(it)), 0)
   await pages.walk(
-    { sinceMs: -1 },
+    { sinceMs: -1, untilZxid },
     (writes) => {
       for (const { path, stat, value, flags } of writes) {
         if (flags !== 0) continue

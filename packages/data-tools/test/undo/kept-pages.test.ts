@@ -79,3 +79,12 @@ it('reads only the first page again if nothing has changed', async () => {
   await history.walk(kept)
   assert.equal(history.pageCount, 11)
 })
+
+it('offers a cursor that skips no change up to a zxid', async () => {
+  const history = new History(4)
+  const kept = new KeptPages()
+  history.commit([10, 10, 20])
+  await history.walk(kept)
+  const passedCounts = [0, 1, 2, 3].map((zxid) => 40 - (kept.cursorFor(0, zxid)?.[0] ?? 40))
+  assert.deepEqual(passedCounts, [36, 28, 16, 0])
+})

@@ -110,7 +110,10 @@ export interface SubtreePage {
 /** It is −1 on the wire. */
 export const hiddenSession = 0xffff_ffff_ffff_ffffn as SessionId
 
-const pageHead = record({
+/** The start of a page, which is enough to ask for the next one. */
+export type SubtreePageHead = Omit<SubtreePage, 'records' | 'extent'>
+
+export const subtreePageHead: Codec<SubtreePageHead> = record({
   status: byte,
   beginsAtMs: long,
   nowMs: long,
@@ -125,7 +128,7 @@ const aclVector = vector(acl)
 /** The records are coded by hand, because an undo reads several for each node, and `record` is several times slower. */
 export const subtreePage: Codec<SubtreePage> = {
   encode(writer, page) {
-    pageHead.encode(writer, page)
+    subtreePageHead.encode(writer, page)
     writeRecords(writer, page.records)
     if (page.extent === undefined) return
     extent.encode(writer, page.extent)
@@ -135,7 +138,7 @@ export const subtreePage: Codec<SubtreePage> = {
     }
   },
   decode(reader) {
-    const head = pageHead.decode(reader)
+    const head = subtreePageHead.decode(reader)
     const records = readRecords(reader)
     if (reader.remaining === 0) return { ...head, records }
     const page = { ...head, records, extent: extent.decode(reader) }

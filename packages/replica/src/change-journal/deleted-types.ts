@@ -58,6 +58,8 @@ export class DeletedTypes {
       (note) =>
         readLong(note, firstZxidAt) <= deletion.zxid && deletion.zxid <= readLong(note, lastZxidAt),
     )
-    return this.#typeByNode.get(czxid + deletion.path) ?? (isKnown ? persistentType : unknownType)
+    const noted =
+      this.#typeByNode.size > 0 ? this.#typeByNode.get(czxid + deletion.path) : undefined
+    return noted ?? (isKnown ? persistentType : unknownType)
   }
 }
