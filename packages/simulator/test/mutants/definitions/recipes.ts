@@ -9,9 +9,8 @@ const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'recipes/src/lock/contenders.ts',
-        original: 'await untilMoved(childPath(place.parent, blocker.name), part)',
-        replacement:
-          'await untilMoved(childPath(place.parent, blocker.name), part)\n        return node',
+        original: 'isAtFront = isSeen && blockers.length === 1',
+        replacement: 'isAtFront = true',
       },
     ],
   },

@@ -67,8 +67,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'consensus/src/zab/leader/learner-sync.ts',
-        original: 'for (const { zxid, bytes } of window.after(handler.syncedTo))',
-        replacement: 'for (const { zxid, bytes } of [])',
+        original: 'for (const proposal of window.after(handler.syncedTo))',
+        replacement: 'for (const proposal of [])',
       },
     ],
   },
