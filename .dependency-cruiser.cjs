@@ -107,7 +107,12 @@ const apiClient = '^packages/admin/src/v1/client/'
 const server = '^packages/server/src'
 // The server, the entry point of its threads, and the description of a running server.
 const serverRoots = `${server}/(server|lifecycle/running-server|partitions/group-worker)\\.ts`
-const entryPoints = ['/src/main\\.ts$', '/cli/src/exports/', '/src/.*-(worker|process)\\.ts$']
+const entryPoints = [
+  '/src/main\\.ts$',
+  '/launch/client-main\\.ts$',
+  '/cli/src/exports/',
+  '/src/.*-(worker|process)\\.ts$',
+]
 
 module.exports = {
   forbidden: [

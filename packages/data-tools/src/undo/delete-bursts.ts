@@ -6,7 +6,7 @@ import { ChangeType } from '@quorate/protocol/client/change-records'
 import { hiddenSession } from '@quorate/protocol/client/subtree-records'
 import { isAtOrBelow, parentOf } from '@quorate/protocol/client/path-relations'
 import { pauseMsMax, type Run, widen } from './delete-runs.ts'
-import type { Change } from './history-pages.ts'
+import type { Change } from './change.ts'
 import { isMarker, itemOf } from './node-states.ts'
 
 interface Burst {

@@ -5,7 +5,7 @@
 import { ChangeType } from '@quorate/protocol/client/change-records'
 import { hiddenSession } from '@quorate/protocol/client/subtree-records'
 import { isAtOrBelow, parentOf } from '@quorate/protocol/client/path-relations'
-import type { Change } from './history-pages.ts'
+import type { Change } from './change.ts'
 import { isMarker } from './node-states.ts'
 
 export interface Run {

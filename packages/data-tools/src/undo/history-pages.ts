@@ -10,19 +10,11 @@ import type {
 } from '@quorate/protocol/client/subtree-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { formatTime } from '../reporting.ts'
+import type { Change } from './change.ts'
 import { type ChangePage, isLastPage, KeptPages } from './kept-pages.ts'
 import type { Client, Scope } from './node-states.ts'
 import { historyDenied, notCovered, type UndoError } from './undo-error.ts'
 import type { UndoRequest } from './undo-request.ts'
-
-/** A record, whose value can be filled in later. */
-export interface Change extends SubtreeRecord {
-  group: number
-  flags: number
-  value: Uint8Array | null
-  /** A server has answered that the missing value is forgotten. */
-  isForgotten?: boolean
-}
 
 /** A place in the history. The time applies to the groups without a zxid. */
 export interface Point {

@@ -4,7 +4,8 @@
  * A path's state at a point is the state before its first later change. Zxids order a path's changes, also across partition groups.
  */
 import { ChangeType } from '@quorate/protocol/client/change-records'
-import { type Change, HistoryPages, type Point } from './history-pages.ts'
+import type { Change } from './change.ts'
+import { HistoryPages, type Point } from './history-pages.ts'
 import { fillValues, stateBefore } from './missing-values.ts'
 import {
   checkCount,

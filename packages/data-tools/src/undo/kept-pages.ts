@@ -7,7 +7,7 @@
 import { ChangeStatus, ChangeType } from '@quorate/protocol/client/change-records'
 import type { SubtreePage, SubtreePageHead } from '@quorate/protocol/client/subtree-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import type { Change } from './history-pages.ts'
+import type { Change } from './change.ts'
 
 export interface ChangePage {
   readonly page: SubtreePage

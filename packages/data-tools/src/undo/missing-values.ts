@@ -2,7 +2,8 @@
 import { ChangeFlag, ChangeType } from '@quorate/protocol/client/change-records'
 import { wantedCountMax } from '@quorate/protocol/client/subtree-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { type Change, type HistoryPages, oldestFirst } from './history-pages.ts'
+import type { Change } from './change.ts'
+import { type HistoryPages, oldestFirst } from './history-pages.ts'
 import { checkCount, type Client, kindOf, type PastNode } from './node-states.ts'
 import { denied } from './undo-error.ts'
 

@@ -6,7 +6,7 @@ import { isAtOrBelow, parentOf } from '@quorate/protocol/client/path-relations'
 import * as fc from 'fast-check'
 import { BurstFinder } from '../../src/undo/delete-bursts.ts'
 import { isInRun, joinBursts, likeliest, rivalsOf } from '../../src/undo/delete-runs.ts'
-import type { Change } from '../../src/undo/history-pages.ts'
+import type { Change } from '../../src/undo/change.ts'
 
 type DatedChange = Change & { readonly timeMs: number; readonly session: bigint }
 

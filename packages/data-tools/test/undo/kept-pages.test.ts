@@ -3,7 +3,7 @@ import { it } from 'node:test'
 import { ChangeStatus } from '@quorate/protocol/client/change-records'
 import { emptySubtreePage } from '@quorate/protocol/client/subtree-records'
 import * as fc from 'fast-check'
-import type { Change } from '../../src/undo/history-pages.ts'
+import type { Change } from '../../src/undo/change.ts'
 import { type ChangePage, KeptPages } from '../../src/undo/kept-pages.ts'
 
 /** One group's history, in pages that may end within a transaction. */
