@@ -64,6 +64,8 @@ export class LogLoans {
   #pausedUntilMs = -Infinity
   /** Infinity during a copy. */
   #nextCopyMs = -Infinity
+  /** A read of the log is repeated after each miss. New buffers for every attempt would cause full collections. */
+  #unfinished: { readonly loan: Loan; readonly values: Uint8Array } | undefined
   #failureCount = 0
 
   constructor(parts: LogLoansParts) {
@@ -224,9 +226,13 @@ export class LogLoans {
     const file = listLogs(disk, directory).findLast(({ zxid }) => zxid <= place.zxid)
     if (file !== undefined) places.add(file.path, place)
     const log = new TxnLogReader({ disk, directory, after, places })
-    const values = new Uint8Array(valuesLength)
+    if (this.#unfinished?.loan !== loan || this.#unfinished.values.length !== valuesLength)
+      this.#unfinished = { loan, values: new Uint8Array(valuesLength) }
+    const { values } = this.#unfinished
     try {
-      return borrowed.every((value) => copyValue(log, value, values)) ? values : undefined
+      const isWhole = borrowed.every((value) => copyValue(log, value, values))
+      this.#unfinished = undefined
+      return isWhole ? values : undefined
     } finally {
       log.close()
     }
