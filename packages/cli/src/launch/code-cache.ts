@@ -3,8 +3,10 @@
  * /tmp, which all users share. A cache that cannot be used only makes the command slower, so no failure is reported.
  *
  * 1. Data is read only from a file and a directory that belong to this user, and that nobody else can access.
- * 2. A file is complete before it gets its name, even after a power loss. V8 checks the data's version and length, but not its content.
- * 3. The directory has at most `filesMax` files.
+ * 2. A file is complete before it gets its name, even after a power loss.
+ * 3. A file holds its data twice, and counts as missing if the copies differ. V8 checks only the data's version and length, and crashes if
+ *    the content is damaged. A checksum would add four times as much to a command's start.
+ * 4. The directory has at most `filesMax` files.
  */
 import {
   closeSync,
@@ -22,7 +24,7 @@ import {
 import { join } from 'node:path'
 import { ifReadable, unlessCode } from '@quorate/protocol/platform/if-readable'
 
-/** Enough for the usual commands of two releases. A file takes about 0.6 MB. */
+/** Enough for the usual commands of two releases. A file takes about 1.3 MB. */
 export const filesMax = 24
 const extension = '.bytecode'
 
@@ -42,7 +44,10 @@ export class CodeCache {
       const descriptor = openSync(join(this.#directory, name + extension), 'r')
       try {
         // Without the sticky bit on the parent, another user may have replaced the directory meanwhile.
-        return this.#isPrivate(fstatSync(descriptor)) ? readFileSync(descriptor) : undefined
+        if (!this.#isPrivate(fstatSync(descriptor))) return undefined
+        const file = readFileSync(descriptor)
+        const data = file.subarray(0, Math.floor(file.length / 2))
+        return data.equals(file.subarray(data.length)) ? data : undefined
       } finally {
         closeSync(descriptor)
       }
@@ -57,7 +62,12 @@ export class CodeCache {
       if (!this.#hasPrivateDirectory()) return
       this.#removeOldest()
       try {
-        writeFileSync(temporary, create(), { flag: 'wx', mode: 0o600, flush: true })
+        const data = create()
+        writeFileSync(temporary, Buffer.concat([data, data]), {
+          flag: 'wx',
+          mode: 0o600,
+          flush: true,
+        })
         renameSync(temporary, join(this.#directory, name + extension))
       } finally {
         rmSync(temporary, { force: true })

@@ -3,10 +3,12 @@ import {
   chmodSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   renameSync,
   statSync,
   symlinkSync,
   utimesSync,
+  writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
 import { it } from 'node:test'
@@ -64,6 +66,17 @@ it('does not read a file that others can write to', () => {
   const { cache, file } = setUp()
   chmodSync(file, 0o666)
   assert.equal(cache.read('get'), undefined)
+})
+
+it('does not return the data of a damaged or truncated file', () => {
+  const { cache, file } = setUp()
+  const intact = readFileSync(file)
+  for (const [at, byte] of intact.entries()) {
+    writeFileSync(file, intact.with(at, byte ^ 1))
+    assert.equal(cache.read('get'), undefined, `byte ${at} is damaged`)
+    writeFileSync(file, intact.subarray(0, Math.max(at, 1)))
+    assert.equal(cache.read('get'), undefined, `the file ends near byte ${at}`)
+  }
 })
 
 it('stays empty if its directory cannot be created', () => {
