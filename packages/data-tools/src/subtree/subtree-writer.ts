@@ -208,15 +208,14 @@ export class SubtreeWriter {
     bytes = 0,
     countMax = this.#options.existing === 'overwrite' ? overwritesInFlightMax : inFlightMax,
   ): Promise<void> {
-    // Replies can settle out of order, and a parent's error explains those of its children.
-    const settled = Promise.allSettled([work, this.#inFlight.at(-1)])
+    const settle = async (): Promise<void> => {
+      // Replies can settle out of order, and a parent's error explains those of its children.
+      const [it] = await Promise.allSettled([work, this.#inFlight.at(-1)])
+      this.failure ??= 'reason' in it ? it.reason : undefined
+      this.#inFlightBytes -= bytes
+    }
     this.#inFlightBytes += bytes
-    this.#inFlight.push(
-      settled.then(([it]) => {
-        this.failure ??= 'reason' in it ? it.reason : undefined
-        this.#inFlightBytes -= bytes
-      }),
-    )
+    this.#inFlight.push(settle())
     while (this.#inFlight.length >= countMax || this.#inFlightBytes > inFlightBytesMax)
       await this.#inFlight.shift()
   }
