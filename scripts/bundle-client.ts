@@ -5,7 +5,14 @@
 import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { basename, join, posix } from 'node:path'
-import { build, type BuildOptions, type Metafile, type Plugin, transform } from 'esbuild'
+import {
+  build,
+  type BuildOptions,
+  type Metafile,
+  type OnResolveResult,
+  type Plugin,
+  transform,
+} from 'esbuild'
 import { withDisposalFixed } from './bundle-disposal.ts'
 import { rootDirectory } from './repository.ts'
 
@@ -29,7 +36,18 @@ const scripts: readonly Script[] = [
   { name: 'lock', modules: /^\.\/scripting\/lock\//, commands: ['lock', 'elect'] },
   { name: 'status', modules: /^\.\/status\//, commands: ['status'] },
   {
-    name: 'all',
+    name: 'subtrees',
+    modules: /^\.\/(export|import|undo)\//,
+    commands: ['export', 'import', 'undo'],
+  },
+  {
+    name: 'admin',
+    modules: /^\.\/(access|maintenance|traffic)\//,
+    commands: 'top sessions locks du limits users grants reload transfer-leader drain'.split(' '),
+  },
+  {
+    name: 'others',
+    // Completion reads the options of the frequent commands from here.
     modules: /^\.\/(access|completion|scripting|shell|status|traffic)\//,
     commands: undefined,
   },
@@ -40,14 +58,21 @@ function otherCommandsFrom({ outputs }: Metafile, ownModules: RegExp): Plugin {
   const chunkByModule = new Map(
     Object.entries(outputs).map(([chunk, { entryPoint }]) => [entryPoint, basename(chunk)]),
   )
+  const chunkOf = (module: string): OnResolveResult => ({
+    path: `./${chunkByModule.get(posix.join(source, module))!}`,
+    external: true,
+  })
   return {
     name: 'other-commands',
     setup(bundle) {
       bundle.onResolve({ filter: /-commands?\.ts$/ }, ({ path, importer }) => {
         if (importer !== join(rootDirectory, source, 'commands.ts')) return undefined
-        if (ownModules.test(path)) return undefined
-        return { path: `./${chunkByModule.get(posix.join(source, path))!}`, external: true }
+        return ownModules.test(path) ? undefined : chunkOf(path)
       })
+      // Only `quorate undo --from` needs these, and the launcher runs that from the main bundle.
+      bundle.onResolve({ filter: /\/(backup-source|bucket-location)\.ts$/ }, ({ path }) =>
+        chunkOf(posix.join('undo', path)),
+      )
     },
   }
 }
@@ -60,7 +85,7 @@ const builtinsOnDemand: Plugin = {
   name: 'builtins-on-demand',
   setup(bundle) {
     const namespace = 'on-demand'
-    bundle.onResolve({ filter: /^node:(crypto|fs\/promises|tls)$/ }, ({ path }) => ({
+    bundle.onResolve({ filter: /^node:(crypto|fs\/promises|https|tls)$/ }, ({ path }) => ({
       path,
       namespace,
     }))

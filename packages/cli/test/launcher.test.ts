@@ -109,6 +109,32 @@ describe('the launcher', () => {
     assert.equal(launch(install(), ['help', 'server']).report().isModule, true)
   })
 
+  it('runs undo from the main bundle if it loads a backup', () => {
+    const sources = [['--deleted'], ['--from', 'backups'], ['--from=backups']]
+    assert.deepEqual(
+      sources.map((args) => launch(install(), ['undo', '/', ...args]).report().isModule),
+      [false, true, true],
+    )
+  })
+
+  it('restarts Node for export, import and undo only under a memory limit', () => {
+    const container = join(scratch, 'container.cjs')
+    writeFileSync(container, 'process.constrainedMemory = () => Number(process.env.LIMIT)')
+    const flagsOf = (name: string, limitBytes: number): readonly string[] => {
+      const args = ['--require', container, install(), name]
+      const report = launch(process.execPath, args, { env: { LIMIT: String(limitBytes) } }).report()
+      assert.equal(report.isModule, false)
+      return report.execArgv.slice(0, -2)
+    }
+    const serverFlags = launch(process.execPath, ['--require', container, install(), 'server'], {
+      env: { LIMIT: String(2 ** 27) },
+    }).report().execArgv
+    for (const name of ['export', 'import', 'undo'])
+      assert.deepEqual(flagsOf(name, 2 ** 27), serverFlags.slice(0, -2))
+    assert.deepEqual([flagsOf('undo', 0), flagsOf('undo', 2 ** 64)], [[], []])
+    assert.deepEqual(flagsOf('get', 2 ** 27), [])
+  })
+
   it('keeps SIGUSR1 and the inherited descriptors for lock, with either Node', () => {
     const hasPinnedNode = process.platform === 'linux' && process.arch === 'x64'
     for (const oldestNode of hasPinnedNode ? ['22.15', '999.0'] : ['22.15']) {

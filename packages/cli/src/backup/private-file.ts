@@ -12,9 +12,9 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { toolDisk } from '@quorate/data-tools/files/tool-disk'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { rethrow } from '@quorate/log/disk/steps'
+import { syncNames } from '@quorate/server/disk/durable-directory'
 import { cleanUpOnSignal } from '../terminal/signals.ts'
 import { DataToolError } from './data-tool-error.ts'
 
@@ -69,7 +69,7 @@ export class PrivateFile {
         // Some file systems have no hard links.
         renameSync(this.path, path)
       }
-      toolDisk.syncNames(this.#directory, rethrow)
+      syncNames(this.#directory, 'blocking', rethrow)
     })
   }
 

@@ -1,7 +1,7 @@
 /** The HTTP transport of the commands. Redirects are not followed, because a request carries a password. */
 import { type Agent, type IncomingMessage, request as httpRequest } from 'node:http'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
-import { TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import {
   type Answer,
   type HttpRequest,
@@ -87,6 +87,7 @@ export function send(
   const { verifyHostname = true, ...tls } = credentials.tls ?? {}
   const name = sniName(tls.servername ?? url.hostname.replaceAll(/[[\]]/g, ''))
   const authorization = authorizationOf(credentials)
+  const isSecure = url.protocol === 'https:'
   const options: RequestOptions = {
     ...tls,
     ...(name !== undefined && { servername: name }),
@@ -102,15 +103,13 @@ export function send(
   }
   return new Promise((resolve, reject) => {
     let response: IncomingMessage | undefined
-    const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(
-      url,
-      options,
-      (begun) => resolve((response = begun)),
+    const request = (isSecure ? httpsRequest : httpRequest)(url, options, (begun) =>
+      resolve((response = begun)),
     )
     request.on('socket', (socket) => {
       if (request.reusedSocket) return sent()
-      if (socket instanceof TLSSocket) verifyServerAgain(socket, tls)
-      socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', sent)
+      if (isSecure) verifyServerAgain(socket as TLSSocket, tls)
+      socket.once(isSecure ? 'secureConnect' : 'connect', sent)
     })
     request.on('timeout', () =>
       (response ?? request).destroy(new Error(`no reply for ${timeoutText(timeoutMs)}`)),

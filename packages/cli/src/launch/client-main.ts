@@ -16,7 +16,7 @@ declare const clientScripts: readonly {
   readonly file: string
   /** V8 compares only the length of a script with its cached data. */
   readonly hash: string
-  /** Undefined for the last script, which has all client commands. */
+  /** Undefined for the last script, which has all other client commands. */
   readonly commands: readonly string[] | undefined
 }[]
 
@@ -47,7 +47,8 @@ function cacheNameOf(hash: string, args: readonly string[]): string {
 }
 
 async function main(args: readonly string[]): Promise<number> {
-  const { file, hash } = clientScripts.find(({ commands }) => commands?.includes(args[0]!) ?? true)!
+  const name = args.find((word) => word !== 'help') ?? ''
+  const { file, hash } = clientScripts.find(({ commands }) => commands?.includes(name) ?? true)!
   const filename = join(__dirname, file)
   const cache = openCache()
   const cacheName = cacheNameOf(hash, args)

@@ -4,6 +4,7 @@ import { pathProblem } from '@quorate/protocol/client/path'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
+import { readZxid } from '../arguments/zxid.ts'
 import type { LogFilter } from './log-filter.ts'
 
 export interface LogArguments {
@@ -103,13 +104,4 @@ function readPath(text: string, flag: string): string {
   const problem = pathProblem(path)
   if (problem === undefined) return path
   throw new Error(`Invalid ${flag} "${text}": ${problem}`)
-}
-
-/** Hexadecimal with a 0x prefix, otherwise decimal, as in Apache ZooKeeper's tool. */
-export function readZxid(text: string, option: string): Zxid {
-  const zxid = /^(0x[0-9a-f]+|\d+)$/i.test(text) ? Number(text) : Number.NaN
-  if (Number.isSafeInteger(zxid)) return zxid
-  throw new Error(
-    `${option} ${text} is not a valid zxid. Use a form such as 0x1a or 26, with an epoch below 2^21`,
-  )
 }

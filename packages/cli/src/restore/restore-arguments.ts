@@ -6,7 +6,7 @@ import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
 import { whole } from '../arguments/values.ts'
 import { checkInputName } from '../backup/piped-input.ts'
-import { readZxid } from '../log/log-arguments.ts'
+import { readZxid } from '../arguments/zxid.ts'
 
 export const restoreSyntax: Syntax<RestoreRequest> = defineSyntax({
   name: 'restore',

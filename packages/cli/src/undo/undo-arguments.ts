@@ -12,7 +12,7 @@ import {
   sessionOptions,
 } from '../connection/tool-session.ts'
 import { writeLimitOptions, type WriteLimits, writeLimitsOf } from '../import/write-limits.ts'
-import { readZxid } from '../log/log-arguments.ts'
+import { readZxid } from '../arguments/zxid.ts'
 import { givenWords } from './undo-words.ts'
 
 export interface UndoArguments extends SessionArguments, WriteLimits, UndoTarget {

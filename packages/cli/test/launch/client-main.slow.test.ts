@@ -62,7 +62,7 @@ function assertLoadsOnlyBundle({ files }: Report, line: string): void {
 }
 
 it('has none of the server in the scripts of the client commands', () => {
-  for (const name of ['nodes', 'lock', 'status', 'all']) {
+  for (const name of ['nodes', 'lock', 'status', 'subtrees', 'admin', 'others']) {
     const code = readFileSync(join(bundle, `client-${name}.cjs`), 'utf8')
     assert.ok(code.includes('"packages/client/src/'), name)
     assert.ok(!/"packages\/(?:replica|simulator|cluster)\/src\//.test(code), name)
@@ -83,6 +83,7 @@ it('runs plaintext commands without the main bundle, libraries, TLS, crypto or H
     'get /app',
     'ls /',
     'lock /app -- true',
+    'export /app',
     'delete /app',
     'status',
     'completion bash',
@@ -110,10 +111,11 @@ it('shows the status of an ensemble, with its autopilot, without loading a libra
 
 it('has every other command that the launcher lists in the client bundle', async () => {
   const cache = newCache()
-  for (const name of 'stat watch history elect shell top sessions locks du limits users grants'.split(
-    ' ',
-  ))
+  const names = `stat watch history elect shell top sessions locks du limits users grants
+    import undo reload transfer-leader drain`
+  for (const name of names.split(/\s+/))
     assertLoadsOnlyBundle(await run(`${name} --help`, cache), name)
+  assertLoadsOnlyBundle(await run('help undo', cache), 'help undo')
 })
 
 it('completes the options of a command from the main bundle', async () => {
