@@ -38,7 +38,7 @@ export const askAnyMember: typeof askWord = async (...question) => {
 }
 
 /** @param host one of the IP addresses of `address` */
-async function ask(
+export async function ask(
   word: 'srvr' | 'admn',
   address: HostPort,
   { tls, timeoutMs }: Dialling,
@@ -51,9 +51,16 @@ async function ask(
   return { address, probe: parseSrvr(listing?.srvr ?? text), listing, id: listing?.serverId }
 }
 
-/** Only the version in `srvr` keeps `admn` away from Apache ZooKeeper, which logs an unknown word as an error. */
 export async function sight(address: HostPort, how: Dialling, host?: string): Promise<Sighting> {
-  const { probe } = await ask('srvr', address, how, host)
+  return await identify(await ask('srvr', address, how, host), how, host)
+}
+
+/** Only the version in `srvr` keeps `admn` away from Apache ZooKeeper, which logs an unknown word as an error. */
+export async function identify(
+  { address, probe }: Sighting,
+  how: Dialling,
+  host?: string,
+): Promise<Sighting> {
   if (probe.state !== 'serving' || !probe.version.includes('quorate')) return { address, probe }
   const named = await ask('admn', address, how, host)
   return named.id === undefined ? { ...named, probe } : named

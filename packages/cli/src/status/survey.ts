@@ -9,7 +9,14 @@ import { parseAutopilot } from '@quorate/server/four-letter-words/autopilot-answ
 import { autopilotReport } from '@quorate/server/four-letter-words/autopilot-word'
 import { askWord, type MemberProbe, zxidLag } from '@quorate/server/four-letter-words/probe-member'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
-import { type Dialling, sight, sightAll, type Sighting } from '../connection/sightings.ts'
+import {
+  ask,
+  type Dialling,
+  identify,
+  sight,
+  sightAll,
+  type Sighting,
+} from '../connection/sightings.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 import { clientAddressOf, discover, type Discovery } from './discovery.ts'
 import { addressesMax, type StatusArguments } from './status-arguments.ts'
@@ -50,8 +57,8 @@ export async function surveyEnsemble(
 ): Promise<Survey> {
   const dialling = { ...security, timeoutMs }
   const distinct = new Map(addresses.map((address) => [formatHostPort(address), address]))
-  const ask: typeof examine = discovers ? examine : sight
-  const given = await Promise.all(Array.from(distinct.values(), (one) => ask(one, dialling)))
+  const look: typeof examine = discovers ? examine : sight
+  const given = await Promise.all(Array.from(distinct.values(), (one) => look(one, dialling)))
   const [newest] = given
     .flatMap(({ discovery }) => discovery ?? [])
     .toSorted((a, b) => b.membership.version - a.membership.version)
@@ -76,10 +83,14 @@ async function examine(
       ({ message }: Error) => ({ ...one, problem: message }),
     )
   }
-  const first = await sight(address, dialling)
-  if (first.probe.state === 'unreachable') return first
-  if (first.probe.state === 'serving' && first.probe.engine === 'standalone') return first
-  const found = await withDiscovery(first)
+  const probed = await ask('srvr', address, dialling)
+  if (probed.probe.state === 'unreachable') return probed
+  if (probed.probe.state === 'serving' && probed.probe.engine === 'standalone')
+    return await identify(probed, dialling)
+  const discovered = await withDiscovery(probed)
+  // This comes second, because the writes of the discovery's session would otherwise look like lag.
+  const first = await identify(probed, dialling)
+  const found = { ...discovered, ...first }
   const sharers = (await isOwnAddress(found)) ? [] : await sightAll(first, dialling)
   // The other members are asked next, and the leader may have changed since the first answer.
   const { probe: latest } = (found.discovery && sharers.find(({ id }) => id === first.id)) ?? first
