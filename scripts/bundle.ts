@@ -27,6 +27,20 @@ const buildCommit: Plugin = {
     bundle.onLoad({ filter: /[\\/]build-commit\.ts$/ }, () => ({ contents: commitModule })),
 }
 
+/** An ES module has no `require` for the CommonJS libraries in it. */
+const requiredBuiltins: Plugin = {
+  name: 'required-builtins',
+  setup(bundle) {
+    const namespace = 'builtin'
+    bundle.onResolve({ filter: /^node:/ }, ({ path, kind }) =>
+      kind === 'require-call' ? { path, namespace } : undefined,
+    )
+    bundle.onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('${path}')`,
+    }))
+  },
+}
+
 // Names carry hashes: without this, bundles of earlier builds would stay.
 rmSync(outdir, { recursive: true, force: true })
 
@@ -56,6 +70,10 @@ const apiParts = globSync(['contract/*.ts', '*/routes.ts'], { cwd: api })
   .toSorted()
   .map((file) => [`api-${file.slice(0, -3).replace(/[\\/]/, '-')}`, join(api, file)] as const)
 
+const zodParts = ['core/schemas', 'core/compile', 'classic/schemas'].map(
+  (file) => [`zod-${file.replace('/', '-')}`, `./node_modules/zod/v4/${file}.js`] as const,
+)
+
 const { metafile } = await build({
   ...common,
   entryPoints: {
@@ -63,7 +81,7 @@ const { metafile } = await build({
     // The admin server finds these two chunks by their names, to load their imports in slices.
     'create-app': join(rootDirectory, 'packages/admin/src/app/create-app.ts'),
     'json-api': join(rootDirectory, 'packages/admin/src/app/json-api.ts'),
-    ...Object.fromEntries(apiParts),
+    ...Object.fromEntries([...apiParts, ...zodParts]),
     'config-worker': join(rootDirectory, 'packages/config/src/reload/config-worker.ts'),
     'group-worker': join(rootDirectory, 'packages/server/src/partitions/group-worker.ts'),
     'load-worker': join(source, 'bench/load-worker.ts'),
@@ -76,8 +94,9 @@ const { metafile } = await build({
     'watchdog-process': join(source, 'shadow/watchdog-process.ts'),
   },
   splitting: true,
-  external: [...externalLibraries],
-  plugins: [oneCoreChunk, buildCommit],
+  // From `node_modules`, Zod is a hundred files, most of them translations, for which the first request to the API would wait.
+  external: externalLibraries.filter((name) => !name.endsWith('zod')),
+  plugins: [oneCoreChunk, buildCommit, requiredBuiltins],
   metafile: true,
 })
 restoreConstants(metafile)

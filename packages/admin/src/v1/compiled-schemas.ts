@@ -1,6 +1,6 @@
 /** Checks requests and replies against the schemas of their routes. A schema is compiled on its first use, which keeps the load short. */
 import { validatorCompiler } from 'fastify-type-provider-zod'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { AdminApp } from '../admin-context.ts'
 
 export function registerSchemaCompilers(app: AdminApp): void {

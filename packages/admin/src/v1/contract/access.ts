@@ -8,7 +8,7 @@
  *
  * Each input also takes `dryRun`.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { queryBoolean, sessionIdSchema } from './scalars.ts'
 
 const mode = z.enum(['off', 'report', 'enforce'])

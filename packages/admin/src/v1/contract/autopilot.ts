@@ -1,5 +1,5 @@
 /** `GET /v1/autopilot`, and the answer to the word `auto`. States and actions are strings, since a later release may add some. */
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** The range of a JavaScript date. */
 const timeMsMax = 8.64e15

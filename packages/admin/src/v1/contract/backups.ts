@@ -1,5 +1,5 @@
 /** `/v1/backups`: the scheduled backups of the whole ensemble. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { zxidSchema } from './scalars.ts'
 
 export const backupsSchema = z.object({

@@ -4,7 +4,7 @@
  *     GET /v1/changes  ChangesQuery -> server-sent events. The data of each is a ChangeEvent, and its ID is the cursor.
  *     GET /v1/history  HistoryQuery -> NodeHistory
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { statSchema, valueSchema } from './nodes.ts'
 import { pathSchema, queryBoolean, queryInteger, sessionIdSchema, zxidSchema } from './scalars.ts'
 import { endEventSchema } from './watch.ts'

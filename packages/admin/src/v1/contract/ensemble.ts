@@ -1,5 +1,5 @@
 /** `GET /v1/ensemble`: the members of the ensemble, as the answering server knows them. Null means that a value is unknown. */
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** `looking`: the server runs but serves no clients. `unreachable`: a connection to it failed. `unknown`: there is no recent evidence. */
 export const memberRoleSchema = z.enum([

@@ -1,5 +1,5 @@
 /** `GET /v1/whoami` -> WhoAmI. It is also the login check: it answers 401 if the credentials are rejected or required. */
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const whoAmISchema = z.object({
   identities: z.array(z.object({ scheme: z.string(), id: z.string() })),

@@ -1,5 +1,5 @@
 /** `GET /v1/locks`: LocksQuery -> LockList. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { valueSchema } from './nodes.ts'
 import { pathSchema, queryInteger, sessionIdSchema } from './scalars.ts'
 import { scanSchema } from './search.ts'

@@ -1,5 +1,5 @@
 /** `/v1/leader/transfer`, `/v1/drain` and `/v1/reload`: planned maintenance. */
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const transferBodySchema = z
   .strictObject({

@@ -10,7 +10,7 @@
  *     GET    /v1/children  ChildrenQuery               -> ChildrenPage
  *     GET    /v1/child-names  ChildNamesQuery          -> ChildNames
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { pathSchema, queryBoolean, queryInteger, sessionIdSchema, zxidSchema } from './scalars.ts'
 
 const childrenPerPageMax = 1000

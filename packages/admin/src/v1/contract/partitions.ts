@@ -1,5 +1,5 @@
 /** `/v1/partitions`. States, phases and actions are strings, since a later release may add some. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { pathSchema, queryInteger } from './scalars.ts'
 
 const groupNumberMax = 2 ** 31 - 1

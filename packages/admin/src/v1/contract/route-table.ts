@@ -2,7 +2,7 @@
  * Every route of the JSON API, with its schemas. The server checks requests and answers against this table, and the OpenAPI document and
  * the types of the client are derived from it.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import * as access from './access.ts'
 import { autopilotSchema } from './autopilot.ts'
 import { backupListSchema, backupsSchema } from './backups.ts'

@@ -1,6 +1,6 @@
 /** The values that several resources of the JSON API share. */
 import { pathProblem } from '@quorate/protocol/client/path'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** A 64-bit number does not fit in a JSON number, so it is a string. */
 const hexadecimal = z.string().regex(/^0x[0-9a-f]{1,16}$/, 'expected 0x and hexadecimal digits')

@@ -1,5 +1,5 @@
 /** `GET /v1/search`: SearchQuery -> SearchResult. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { pathSchema, queryInteger } from './scalars.ts'
 
 /** How much of a subtree a bounded scan has covered. */

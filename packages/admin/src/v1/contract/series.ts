@@ -3,7 +3,7 @@
  *
  *     GET /v1/series?since=TIME&scope=ensemble
  */
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** The upper bound of a histogram bucket, from 1 ms to one minute. */
 const latencyMs = z.number().nullable()

@@ -1,5 +1,5 @@
 /** `GET /v1/servers`: what each member says about itself. Null means that a value is unknown. */
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const serverProfileSchema = z.object({
   version: z.string(),

@@ -1,5 +1,5 @@
 /** `/v1/sessions` and `/v1/sessions/{id}`. Times are milliseconds since 1970. Null means that a value is unknown. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { electionSchema, stallSchema } from './timeline.ts'
 
 export const sessionEndCauseSchema = z.enum([

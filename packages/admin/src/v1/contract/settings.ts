@@ -1,5 +1,5 @@
 /** `GET /v1/settings` -> ServerSettings. Secrets are hidden, and unknown keys are left out. */
-import { z } from 'zod'
+import * as z from 'zod'
 
 const textByKey = z.record(z.string(), z.string())
 

@@ -4,7 +4,7 @@
  *     GET  /v1/export  ExportQuery        -> the file, with its counts in headers
  *     POST /v1/import  ImportQuery, file  -> Import
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { pathSchema, queryBoolean } from './scalars.ts'
 import { nodesSchema } from './undo.ts'
 

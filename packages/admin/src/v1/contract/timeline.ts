@@ -2,7 +2,7 @@
  * `GET /v1/timeline`: what the answering server has seen since it started, oldest first. The other members fill the gaps in `roles`,
  * which can therefore begin before `since`. Times are milliseconds since 1970.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { memberRoleSchema } from './ensemble.ts'
 import { undoTargetSchema } from './undo.ts'
 

@@ -1,5 +1,5 @@
 /** `GET /v1/traffic`: TrafficQuery -> Traffic. `/v1/limits`: LimitSetting, LimitSubject -> LimitList. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { queryInteger, sessionIdSchema } from './scalars.ts'
 
 export const trafficQuerySchema = z.strictObject({

@@ -1,5 +1,5 @@
 /** `GET /v1/usage`: TreeUsageQuery -> TreeUsage. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { pathSchema, queryInteger } from './scalars.ts'
 import { scanSchema } from './search.ts'
 

@@ -1,5 +1,5 @@
 /** `/v1/undo`: the preview and the undo of one run of deletes. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { pathSchema, queryBoolean, queryInteger, zxidSchema } from './scalars.ts'
 
 export const undoTargetSchema = z

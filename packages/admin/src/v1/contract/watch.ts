@@ -1,5 +1,5 @@
 /** `POST /v1/watch`: WatchBody -> server-sent events. Each event is one `data:` line that holds a WatchEvent. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { nodeStateSchema } from './nodes.ts'
 import { pathSchema } from './scalars.ts'
 

@@ -2,7 +2,7 @@
 import type { NoAnswer } from '@quorate/server/ensemble/peer-questions'
 import type { MemberQuestion } from '@quorate/server/features/diagnosis/member-reports'
 import type { ServerParts } from '@quorate/server/features/index'
-import { z } from 'zod'
+import * as z from 'zod'
 import { accessRefusalSchema, affectedClientSchema } from '../contract/access.ts'
 import { memberRoleSchema } from '../contract/ensemble.ts'
 import { seriesSampleSchema } from '../contract/series.ts'
