@@ -91,8 +91,11 @@ export class RivalGate {
     const hasForked =
       own !== undefined && (hasOtherId || (lineage !== undefined && haveForked(own, lineage)))
     const lastZxid = lineage?.lastZxid
+    const rival = this.#rivalById.get(serverId)
+    // A server whose ledger was discarded must get an answer at once, or it founds a new ensemble with the other emptied ones.
+    const isEmptied = lastZxid === 0 && (rival?.lastZxid ?? 0) > 0
     if (hasForked) this.#record(serverId, { lastZxid, refusalCount: 0, pausedUntilMs: 0 })
-    else if (this.#rivalById.get(serverId)?.refusalCount === 0) this.#rivalById.delete(serverId)
+    else if (rival?.refusalCount === 0 || isEmptied) this.#rivalById.delete(serverId)
     return hasForked
   }
 
