@@ -166,6 +166,7 @@ export class ConnectionTap {
     }
     if (header.xid === Xid.window) {
       host.note('may have % unanswered writes', decode(windowNotice, body))
+      observe({ type: 'heartbeatReceived', client })
       return undefined
     }
     const request = this.#unanswered.get(header.xid)?.shift()

@@ -28,7 +28,7 @@ export interface LoggedIn {
   readonly client: string
 }
 
-/** A real client has received the event without a type that a server sends while it delays a request. */
+/** A real client has received a frame that shows only that its server is alive: an event without a type, or a window notice. */
 export interface HeartbeatReceived {
   readonly type: 'heartbeatReceived'
   readonly client: string
