@@ -137,7 +137,9 @@ it('replaces cached bytecode that V8 rejects', async () => {
   const cache = newCache()
   await run('stat /', cache)
   const [file] = globSync(join(cache.QUORATE_CACHE_DIR, '*/*'))
-  writeFileSync(file, readFileSync(file).subarray(0, statSync(file).size / 2))
+  // The two copies are equal, so that the data reaches V8.
+  const truncated = readFileSync(file).subarray(0, statSync(file).size / 4)
+  writeFileSync(file, Buffer.concat([truncated, truncated]))
   assert.equal((await run('stat /', cache)).isCached, false)
   assert.equal((await run('stat /', cache)).isCached, true)
 })
