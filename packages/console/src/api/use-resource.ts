@@ -1,7 +1,7 @@
 /** Reads a resource of the API for a component, and keeps it up to date. */
 import { ApiError } from '@quorate/admin/v1/client/api-error'
 import type { InputArgument, Query, Result, Route } from '@quorate/admin/v1/client/route-types'
-import { useCallback, useEffect, useState } from 'preact/hooks'
+import { useCallback, useLayoutEffect, useState } from 'preact/hooks'
 import { generation } from './connection.ts'
 import { poll } from './poll.ts'
 import { request, type RequestOptions } from './request.ts'
@@ -42,7 +42,8 @@ export function useResource<R extends Route>(
   const [reloadCount, setReloadCount] = useState(0)
   const reload = useCallback(() => setReloadCount((count) => count + 1), [])
 
-  useEffect(() => {
+  // An ordinary effect would send the request only after the browser has painted the loading state.
+  useLayoutEffect(() => {
     if (route === undefined || key === undefined) return undefined
     let known: Result<R> | undefined
     return poll(async (signal) => {

@@ -1,6 +1,6 @@
 /** The frame around every page. */
 import './app.css'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { trackEnsemble } from '../api/ensemble.ts'
 import { refusal, trackIdentity } from '../api/identity.ts'
 import { Button } from '../components/button.tsx'
@@ -20,8 +20,8 @@ export function App() {
   const page = path === '' ? pages[0] : pages.find((each) => each.path === path)
   const main = useRef<HTMLElement>(null)
   const shownPage = useRef(page)
-  useEffect(trackEnsemble, [])
-  useEffect(trackIdentity, [])
+  useLayoutEffect(trackEnsemble, [])
+  useLayoutEffect(trackIdentity, [])
   useEffect(() => {
     document.title = `${page?.title ?? 'Page not found'} · Quorate`
     if (shownPage.current === page) return

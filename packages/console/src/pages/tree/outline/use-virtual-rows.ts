@@ -25,8 +25,8 @@ export function useVirtualRows(element: RefObject<HTMLElement>, count: number): 
   }
   useLayoutEffect(() => {
     const observer = new ResizeObserver(measure)
+    // The observer also reports the first size. Measuring here would hold up the page's requests for a layout.
     observer.observe(element.current!)
-    measure()
     return () => observer.disconnect()
   }, [])
 
