@@ -2,7 +2,7 @@
  * Shares a configuration with other writers. Each version identifies its writer, and an update also identifies the version that it was
  * based on. Occasionally the job writes an invalid configuration.
  */
-import { type Config, config } from '@quorate/recipes'
+import { type Config, config, RecipeError } from '@quorate/recipes'
 import { type JobParts, type MemberJob, memberRoot, type Rest, waitMsMax } from './member-job.ts'
 
 export const configPath: string = `${memberRoot}/config`
@@ -49,8 +49,14 @@ export class ConfigJob implements MemberJob {
     })
   }
 
+  /** A reader that has only ever seen an invalid configuration has no value. The checker accepts that only while it is stored. */
   rest(): Rest {
-    return { config: settingText(this.#config.value) }
+    try {
+      return { config: settingText(this.#config.value) }
+    } catch (error) {
+      if (error instanceof RecipeError && error.code === 'NoValue') return { config: noSetting }
+      throw error
+    }
   }
 
   async #step(): Promise<void> {
