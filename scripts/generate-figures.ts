@@ -10,6 +10,7 @@ import { renderHolderTables } from '../bench/client/holder-report.ts'
 import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
 import { renderFairness } from '../bench/floods/flood-report.ts'
 import { renderIdleTable } from '../bench/idle/idle-report.ts'
+import { renderInterfaceTable } from '../bench/interfaces/interface-report.ts'
 import { renderLoads } from '../bench/large/large-report.ts'
 import { renderOutageTable } from '../bench/outage/outage-report.ts'
 import { partitionTables } from '../bench/partitions/partition-report.ts'
@@ -43,6 +44,7 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
     'peers-leader-changes': peerTables['leader-changes'],
   },
   [detailsPage]: {
+    interfaces: renderInterfaceTable,
     'writes-distance': renderWriteTable,
     holder: renderHolderTables,
     outage: renderOutageTable,
