@@ -3,11 +3,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import { type PageHooks, readSubtreePage } from '@quorate/client/changes/undo-calls'
 import { hasCode } from '@quorate/client/zookeeper-error'
 import { ChangeStatus } from '@quorate/protocol/client/change-records'
-import type {
-  SubtreeHistoryRequest,
-  SubtreePage,
-  SubtreeRecord,
-} from '@quorate/protocol/client/subtree-records'
+import type { SubtreeHistoryRequest, SubtreePage } from '@quorate/protocol/client/subtree-records'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { formatTime } from '../reporting.ts'
 import type { Change } from './change.ts'
