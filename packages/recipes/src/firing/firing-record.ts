@@ -28,9 +28,18 @@ export interface Firing {
   /** The `id` option of the process that claimed it, by default `HOST:PID`. */
   readonly id: string
   readonly outcome: FiringOutcome
+  /** When its latest attempt was claimed, by the servers' clock. Absent if release 0.9.0 claimed it. */
+  readonly startedAt?: Date
+  /** How long its latest attempt took. Absent while it is `unfinished`. */
+  readonly durationMs?: number
+  /** How often it was started. Absent if release 0.9.0 claimed it. */
+  readonly attempts?: number
+  /** Why it has failed, such as `exit code 3` or `timed out`. It is never an error's message, which may hold secrets. */
+  readonly reason?: string
 }
 
-export interface ClaimedFiring extends Firing {
+export interface ClaimedFiring extends Omit<Firing, 'startedAt'> {
+  readonly startedAtMs?: number
   /** A random text by which a process recognises its own claim after a lost reply. */
   readonly claim: string
 }
@@ -82,6 +91,37 @@ export function parseRecord(text: string, path: string): FiringRecord {
   if (isRecord(json)) return json
   const message = `${path} does not hold the firings of a job in format ${formatVersion}. Upgrade this client if a later release wrote it, or give the job another path.`
   throw new ZooKeeperError('InvalidValue', { path, message })
+}
+
+/**
+ * The firings in the value of a node, newest first.
+ * @throws ZooKeeperError InvalidValue
+ */
+export function parseFirings(text: string, path: string): Firing[] {
+  return firingsOf(parseRecord(text, path))
+}
+
+/** Newest first. */
+export function firingsOf({ firings }: FiringRecord): Firing[] {
+  return firings.map(firingOf).toReversed()
+}
+
+function firingOf(firing: ClaimedFiring): Firing {
+  const { key, id, outcome, startedAtMs, durationMs, attempts, reason } = firing
+  return {
+    key,
+    id,
+    outcome,
+    ...(startedAtMs !== undefined && { startedAt: dateOf(startedAtMs) }),
+    ...(durationMs !== undefined && { durationMs }),
+    ...(attempts !== undefined && { attempts }),
+    ...(reason !== undefined && { reason }),
+  }
+}
+
+function dateOf(timeMs: number): Date {
+  // oxlint-disable-next-line no-restricted-globals -- This converts a time, and reads no clock.
+  return new Date(timeMs)
 }
 
 function isRecord(json: unknown): json is FiringRecord {

@@ -29,6 +29,7 @@ import {
   type FiringOutcome,
   type FiringRecord,
   firingsMax,
+  firingsOf,
   isOutcome,
   mayBeForgotten,
   withFiring,
@@ -157,10 +158,15 @@ export class OncePerFiring<C extends ClientCodec> {
 
   /** Reads the firing that was claimed last, or undefined if there is none. */
   async last(options: CallOptions = {}): Promise<Firing | undefined> {
-    using limit = this.#limit('last', options)
+    return (await this.recent(options))[0]
+  }
+
+  /** Reads the firings that are remembered, newest first. */
+  async recent(options: CallOptions = {}): Promise<Firing[]> {
+    using limit = this.#limit('recent', options)
     await limit.resultOf(this.#client.sync(this.path, limit.call))
-    const firing = (await limit.resultOf(this.#node.read(limit)))?.record.firings.at(-1)
-    return firing && { key: firing.key, id: firing.id, outcome: firing.outcome }
+    const found = await limit.resultOf(this.#node.read(limit))
+    return found === undefined ? [] : firingsOf(found.record)
   }
 
   async #claim(key: string, limit: Limit): Promise<boolean> {
