@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -23,6 +25,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * Runs Quorate on free ports: for each test in an instance field with {@code @RegisterExtension},
  * or for the whole class in a static one. Copy this file into your tests. It needs Java 11, and the
  * {@code quorate} command on the PATH or in $QUORATE. Servers have the IDs 1, 2 and so on.
+ *
+ * <p>Classes that inherit one static field share its servers while they run at the same time. A
+ * class that starts after the others have ended gets new servers.
  */
 public final class QuorateExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
@@ -30,8 +35,9 @@ public final class QuorateExtension
 
   private final String name = "servers" + lastId.incrementAndGet();
   private final List<String> arguments = new ArrayList<>();
+  /** The running classes and tests that use the servers. The last one to end closes them. */
+  private final Set<ExtensionContext> users = new HashSet<>();
   private volatile String connectString;
-  private ExtensionContext owner;
 
   /** Takes the number of servers, and the options in {@code quorate test-servers --help}. */
   public QuorateExtension(int size, String... options) {
@@ -85,16 +91,14 @@ public final class QuorateExtension
   @Override
   public synchronized void beforeAll(ExtensionContext context)
       throws IOException, InterruptedException {
-    if (owner != null) return;
-    connectString = ask("open", String.join("\t", arguments));
-    owner = context;
+    if (users.isEmpty()) connectString = ask("open", String.join("\t", arguments));
+    users.add(context);
   }
 
   @Override
   public synchronized void afterAll(ExtensionContext context)
       throws IOException, InterruptedException {
-    if (owner != context) return;
-    owner = null;
+    if (!users.remove(context) || !users.isEmpty()) return;
     connectString = null;
     ask("close", "");
   }

@@ -18,6 +18,9 @@ function junit(name: string): Command {
   const properties = {
     'junit.jupiter.execution.parallel.enabled': 'true',
     'junit.jupiter.execution.parallel.mode.default': 'concurrent',
+    // Some samples wait for each other, also on a machine with one core.
+    'junit.jupiter.execution.parallel.config.strategy': 'fixed',
+    'junit.jupiter.execution.parallel.config.fixed.parallelism': '4',
   }
   const main = 'org.junit.platform.console.ConsoleLauncher'
   return javaCommand(['-cp', `${project}:${jars}`, main, '-c', name], { properties })
@@ -67,6 +70,13 @@ describe('the test servers for Java and Python', { timeout: 600_000 }, () => {
     for (const folder of ['examples/junit', 'examples/pytest', 'interop/testkit/samples'])
       cpSync(join(repositoryRoot, folder), project, { recursive: true })
     await runChecked(['javac', '--release', '11', '-cp', jars, ...globSync(`${project}/*.java`)])
+  })
+
+  it('JUnit keeps an inherited server until the last class that uses it ends', async () => {
+    await using run = await start(junit('InheritsTest'))
+    assert.equal((await run.exited).code, 0, run.logTail(80))
+    assert.match(run.output, / 5 tests successful/)
+    await until(() => run.leftovers().length === 0)
   })
 
   for (const [runner, { examples, waits }] of Object.entries(commandsByRunner)) {
