@@ -86,6 +86,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   #last: { readonly value: V; readonly version: number } | undefined
   /** Whether this object has seen that the node is missing, so that the default has been the right value. */
   #wasMissing = false
+  #hasCacheEnded = false
   #problem: unknown
   #historyProblem: RecipeError | undefined
 
@@ -96,11 +97,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     this.#codec = valueCodecOf(options.schema) as ValueCodec<V>
     this.#cache = cache(zk, path, { scope: 'node', codec: this.#codec })
     this.#following = this.#follow()
-    // A cache reports no change for a node that is missing from the start. `problem` and `ready` report a failure.
-    this.#cache
-      .ready()
-      .then(() => (this.#wasMissing ||= this.#cache.size === 0))
-      .catch(() => {})
+    void this.#noteIfMissing()
   }
 
   /**
@@ -308,6 +305,20 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
       }
     } catch (error) {
       this.#problem = error
+    }
+    this.#hasCacheEnded = true
+  }
+
+  /** A cache reports no change for a node that is missing from the start. */
+  async #noteIfMissing(): Promise<void> {
+    while (!this.#hasCacheEnded) {
+      try {
+        await this.#cache.ready()
+        this.#wasMissing ||= this.#cache.size === 0
+        return
+      } catch {
+        // `problem` and `ready` report the failure. During an outage, the cache keeps trying.
+      }
     }
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { Perms, type ZooKeeperError } from '@quorate/client/core'
+import { callerOf } from '@quorate/client/calls/caller'
+import { Perms, ZooKeeper, type ZooKeeperError } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { config, type RecipeError } from '../../src/index.ts'
@@ -74,4 +75,32 @@ for (const [source, settings] of cacheSources)
       await until(() => rate.problem !== undefined)
       assert.equal(rate.value, 10)
     })
+
+    for (const [isMissing, behaviour] of [
+      [true, 'keeps the default of a missing node'],
+      [false, 'gives no default for an invalid value'],
+    ] as const)
+      it(`${behaviour} if it starts during an outage`, limits, async () => {
+        await using server = await startInMemoryServer({ settings })
+        const writer = await server.client()
+        if (!isMissing) await writer.create(path, '"fast"')
+        await server.stop()
+        await using zk = new ZooKeeper(
+          'in-memory',
+          { timeout: 6_000 },
+          callerOf(writer).shared.world,
+        )
+        zk.on('unreachable', () => {})
+        await using rate = config(zk, path, options)
+        const refused = assert.rejects(rate.ready(), { code: 'ConnectionLoss' })
+        await server.advance(30_000)
+        await refused
+        await server.start()
+        await server.advance(30_000)
+        assert.equal(zk.state, 'connected')
+        if (isMissing) await zk.create(path, '"fast"')
+        await until(() => rate.problem !== undefined)
+        if (isMissing) assert.equal(rate.value, 10)
+        else assert.throws(() => rate.value, noValueBecause('InvalidValue'))
+      })
   })
