@@ -84,6 +84,21 @@ for (const kind of serversOfEitherKind)
       )
     })
 
+    it('list the firings of a job, also from inside its run', async () => {
+      await using shell = await start(
+        server.address,
+        `"$Q" lock /cron/report --once 1 --id first -- false
+        "$Q" lock /cron/report --once 2 --id second -- "$Q" jobs /cron/report
+        "$Q" jobs /cron
+        "$Q" jobs /cron/none; echo "missing $?"`,
+      )
+      await shell.exited
+      assert.match(
+        shell.output,
+        /^STARTED .*\n.* second .* running .* 2\n.* first .* failed .* 1\nJOB .*\n\/cron\/report .* second .* succeeded .* 2\nmissing 101\n$/,
+      )
+    })
+
     for (const [index, script] of [
       'false | "$Q" set $node',
       'false | "$Q" set $node - --if-version 0',

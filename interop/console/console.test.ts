@@ -8,6 +8,7 @@ import { ensembleCases } from './ensemble-cases.ts'
 import { frameCases } from './frame-cases.ts'
 import { ConsoleBrowser, type Shared, startStandalone } from './harness.ts'
 import { historyCases } from './history-cases.ts'
+import { jobCases } from './job-cases.ts'
 import { lockCases } from './lock-cases.ts'
 import { partitionCases } from './partition-cases.ts'
 import { serverCases } from './server-cases.ts'
@@ -44,5 +45,6 @@ serverCases(() => shared)
 autopilotCases(() => shared)
 partitionCases(() => shared)
 lockCases(() => shared)
+jobCases(() => shared)
 trafficCases(() => shared)
 accessCases(() => shared)

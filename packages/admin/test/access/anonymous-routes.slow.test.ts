@@ -44,7 +44,7 @@ const table: readonly (readonly [Rule, prefix: string, names: string])[] = [
     sessions sessions/:id traffic partitions partitions/units`,
   ],
   // The tree.
-  ['loopback', 'GET /v1/', 'node acl children child-names locks usage search export'],
+  ['loopback', 'GET /v1/', 'node acl children child-names locks jobs usage search export'],
   ['loopback', 'POST /v1/', 'watch import node'],
   ['loopback', 'PUT /v1/', 'node acl'],
   ['loopback', 'DELETE /v1/', 'node'],

@@ -51,6 +51,7 @@ export const rulesByRoute: Readonly<Record<string, Rule>> = {
   'GET /v1/children': read,
   'GET /v1/child-names': read,
   'GET /v1/locks': read,
+  'GET /v1/jobs': { ...read, isSilent: true },
   'GET /v1/usage': read,
   'GET /v1/history': read,
   'GET /v1/search': { ...read, query: { ...query, text: secret } },

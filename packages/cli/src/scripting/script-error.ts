@@ -14,6 +14,8 @@ export type ScriptErrorCode =
   | 'FORGET_REFUSED'
   /** After `quorate history --forget`, some server may still show the earlier values. Repeat the command when all members are up. */
   | 'FORGET_UNCONFIRMED'
+  /** `quorate jobs` found no job at or below the path. A job appears with its first firing. */
+  | 'JOB_NOT_FOUND'
   /** An unanswered write may have been applied. Read the node before retrying. */
   | 'OUTCOME_UNKNOWN'
   /** The lock or leadership was not acquired within `--wait`, so the command was not run. */

@@ -9,6 +9,7 @@ import { backupListSchema, backupsSchema } from './backups.ts'
 import * as changes from './changes.ts'
 import { ensembleSchema } from './ensemble.ts'
 import { whoAmISchema } from './identity.ts'
+import { jobListSchema } from './jobs.ts'
 import { lockListSchema, locksQuerySchema } from './locks.ts'
 import * as maintenance from './maintenance.ts'
 import * as nodes from './nodes.ts'
@@ -94,6 +95,11 @@ export const routeTable = {
     summary: 'List the locks of a subtree, with their holders and waiters',
     querystring: locksQuerySchema,
     response: { 200: lockListSchema },
+  },
+  'GET /v1/jobs': {
+    summary: 'List the recent firings of a scheduled job, or the jobs among the children of a node',
+    querystring: nodes.nodeQuerySchema,
+    response: { 200: jobListSchema },
   },
   'GET /v1/usage': {
     summary: 'Sum up the nodes, bytes, ephemeral nodes and watches of the subtrees of a path',

@@ -1,4 +1,5 @@
 /** The tree's part of the JSON API. Every request runs in the ZooKeeper session of its user. */
+import { surveyJobs } from '@quorate/recipes/firing/job-survey'
 import { memoryBudgetOf } from '@quorate/server/memory/memory-budget'
 import type { FastifyRequest } from 'fastify'
 import { requireGrants, requireUser } from '../../access/access.ts'
@@ -23,6 +24,8 @@ const usageScansMax = 4
 const usageScansPerAddressMax = 2
 const answerMsMax = 30_000
 const streamsMax = 32
+/** The console asks for the jobs of every parent that it shows, so this costs about as much as a page of children. */
+const jobLimits = { nodesMax: 200, depthMax: 1 }
 
 /** Requires a grant for the path. Above a granted subtree, a scan would seem to find nothing, and a cached list would show too much. */
 async function preHandler(request: FastifyRequest): Promise<void> {
@@ -49,6 +52,9 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
     const candidatesOf = lockCandidates.bind(undefined, context.requireParts().core)
     return users.use(request, (zk) => scan(() => findLocks(zk, candidatesOf, request.query)))
   })
+  serve(app, 'GET /v1/jobs', { preHandler }, (request) =>
+    users.use(request, (zk) => surveyJobs(zk, request.query.path, jobLimits)),
+  )
   const sum = limited(usageScansMax, 'usage scans', usageScansPerAddressMax)
   serve(app, 'GET /v1/usage', { preHandler }, (request, reply) => {
     const left = new AbortController()

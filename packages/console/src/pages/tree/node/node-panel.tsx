@@ -21,6 +21,7 @@ import { ValueCard } from '../value/value-card.tsx'
 import { ChildrenCard } from './children-card.tsx'
 import { CreateDialog } from './create-dialog.tsx'
 import { DeleteDialog } from './delete-dialog.tsx'
+import { JobsCard } from './jobs-card.tsx'
 
 export interface NodePanelProps {
   readonly path: string
@@ -102,6 +103,7 @@ function Details({ path, resource }: NodePanelProps) {
           )}
         </Card>
       )}
+      {node && <JobsCard key={path} node={node} />}
       {node?.stat.dataLength === 0 && children}
       {!isLoading && <ValueCard path={path} node={node} reload={reload} />}
       {node?.stat.dataLength !== 0 && children}
