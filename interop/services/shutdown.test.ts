@@ -11,6 +11,7 @@ const programs = [
   { page: 'packages/client/README.md', parent: '/leaders/worker', line: /working/ },
   { page: 'docs/recipes/locks.md', parent: '/locks/import', line: /importing/ },
   { page: 'docs/recipes/leader-election.md', parent: '/leaders/scheduler', line: /leading/ },
+  { page: 'docs/recipes/shards.md', parent: '/shards/party', line: /working on/ },
   { page: 'docs/recipes/discovery.md', parent: '/services/greeter', line: /registered/ },
 ]
 

@@ -329,7 +329,14 @@ function shareOf(by: string, session: string, keptUs: readonly number[]): Worker
   const kept = keptUs.map((asOfUs): WorkerEvent => ({ type: 'shareKept', share: by, asOfUs }))
   const items = ['a']
   return witness(by, [
-    { type: 'shareTaken', share: by, session, items, zxid: zxid(4) },
+    {
+      type: 'shareTaken',
+      share: by,
+      session,
+      items,
+      tokens: items.map(() => zxid(3)),
+      zxid: zxid(4),
+    },
     ...kept,
     { type: 'shareEnded', share: by },
   ])
@@ -355,7 +362,14 @@ test('an item that two have by their leases at one time is told', () => {
       entries: [
         {
           atUs: 3_000,
-          event: { type: 'shareTaken', share: 'b', session: '7', items: ['a'], zxid: zxid(4) },
+          event: {
+            type: 'shareTaken',
+            share: 'b',
+            session: '7',
+            items: ['a'],
+            tokens: [zxid(4)],
+            zxid: zxid(4),
+          },
         },
         { atUs: 3_200, event: { type: 'shareKept', share: 'b', asOfUs: 3_100 } },
       ],

@@ -35,7 +35,14 @@ function observationOf({ by: client, event }: WorkerEntry): Observation | undefi
     }
     case 'shareTaken': {
       const session = BigInt.asUintN(64, BigInt(event.session)) as SessionId
-      return { type: 'shareTaken', client, session, items: event.items, zxid: event.zxid }
+      return {
+        type: 'shareTaken',
+        client,
+        session,
+        items: event.items,
+        tokens: event.tokens,
+        zxid: event.zxid,
+      }
     }
     case 'shareEnded':
       return { type: 'shareEnded', client }

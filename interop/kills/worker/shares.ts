@@ -67,12 +67,19 @@ export class Shares implements AsyncDisposable {
   }
 
   /** Keeps the share until a release is requested, and a little longer. */
-  async #use({ items, ended }: Share): Promise<void> {
+  async #use({ items, tokens, ended }: Share): Promise<void> {
     const { zk, name, random, record, pause, isResting } = this.#place
     const session = zk.sessionId
     if (session === undefined || ended.aborted) return
     const share = `${name}-${zk.confirmedAtMs}-${++this.#shareCount}`
-    record({ type: 'shareTaken', share, session: String(session), items, zxid: zk.lastZxid })
+    record({
+      type: 'shareTaken',
+      share,
+      session: String(session),
+      items,
+      tokens: [...tokens.values()],
+      zxid: zk.lastZxid,
+    })
     this.#items = items
     using lease = zk.sessionLease(() => {})
     const isMine = (): boolean => zk.sessionId === session && lease.leftMs > 0

@@ -63,13 +63,14 @@ export {
 } from './foundation/recipe-error.ts'
 export { group, Group, type GroupMember, groupMember, type GroupOptions } from './group/group.ts'
 export { type Party, party, type PartyOptions } from './group/party.ts'
+export type { Divide } from './partitioner/division.ts'
+export type { ItemTask } from './partitioner/item-task.ts'
 export {
-  type Divide,
   type PartitionerOptions,
   type SetPartitioner,
   setPartitioner,
-  type Share,
-} from './group/set-partitioner.ts'
+} from './partitioner/set-partitioner.ts'
+export type { Share } from './partitioner/shares.ts'
 export {
   type PersistentNode,
   persistentNode,

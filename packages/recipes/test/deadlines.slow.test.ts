@@ -146,6 +146,8 @@ const calls: Readonly<Record<string, (zk: ZooKeeper) => Call | Promise<Call>>> =
   'Party.sync': (zk) => (options) => party(zk, '/g').sync(options),
   'SetPartitioner.next': (zk) => (options) =>
     setPartitioner(zk, '/g', { items: ['a'] }).next(options),
+  'SetPartitioner.setItems': (zk) => (options) =>
+    setPartitioner(zk, '/g', { items: ['a'] }).setItems(['b'], options),
   'SetPartitioner.next, for the second time': async (zk) => {
     const partitioner = setPartitioner(zk, '/g', { items: ['a'], settleMs: 0 })
     await partitioner.next()
@@ -226,16 +228,16 @@ describe('a job that has locks to give back', () => {
     assert.equal(outcome.code, 'OperationTimeout')
   })
 
-  it('ends at its deadline when a share of a set is over before it is complete', async () => {
+  it('ends at its deadline when the client is isolated while it waits for an item', async () => {
     await using server = await startInMemoryServer()
     const zk = await server.client({ timeout: 30_000 })
     const other = await server.client()
     await using _ = await new Mutex(other, '/g/locks/b', { layout: 'kazoo' }).acquire()
-    const partitioner = setPartitioner(zk, '/g', { items: ['a', 'b'], settleMs: 0 })
+    const partitioner = setPartitioner(zk, '/g', { items: ['b'], settleMs: 0 })
     const outcome = outcomeOf(partitioner.next({ deadlineMs: 35_000 }))
     await server.advance(100)
     server.isolate(zk)
-    // The lock of `a` is lost by then, and the session not yet given up.
+    // The session is not yet given up by then.
     await server.advance(35_000)
     assert.equal(outcome.code, 'OperationTimeout')
   })

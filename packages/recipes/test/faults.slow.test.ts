@@ -317,5 +317,9 @@ it('a partitioner that cannot lock its items leaves the party', async (t) => {
     }
   }
   await assert.rejects(run(), { code: 'NoAuth' })
-  assert.deepEqual(await ephemeralsIn({ other, path: '/app' }, zk.sessionId), [])
+  const left = () => ephemeralsIn({ other, path: '/app' }, zk.sessionId)
+  // No grant allows the removal of the division yet.
+  assert.deepEqual(await left(), ['/app/p/division'])
+  await change({})
+  await until(async () => (await left()).length === 0)
 })

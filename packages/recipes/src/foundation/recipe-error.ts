@@ -38,6 +38,8 @@ export type RecipeErrorCode =
   | 'NoVersion'
   /** A lock was used after `release()`, or a barrier was left without being entered. */
   | 'Released'
+  /** A partitioner's task has thrown, and starts again after a pause. The error appears as a process warning, with the task's error as its cause. */
+  | 'TaskFailed'
 
 /** The details of a {@link RecipeError}. */
 export interface RecipeErrorOptions {

@@ -75,8 +75,9 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
 
   /** Adds a member and resolves when its node exists. Close the returned node to leave. */
   async join(identifier: string, options: CallOptions = {}): Promise<PersistentNode<string>> {
-    const uuid = randomUuid(bytesClient(this.#zk).world.random).replaceAll('-', '')
-    const name = this.#isShallow ? `${uuid}-${identifier}` : uuid + partyMark
+    const name = this.#isShallow
+      ? shallowName(this.#zk, identifier)
+      : uniqueId(this.#zk) + partyMark
     const node = persistentNode(this.#zk, childNamed(this.path, name), identifier)
     this.#nodes.add(node)
     void node.ended.then(() => this.#nodes.delete(node))
@@ -114,6 +115,20 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
 
   #identifierOf(name: string, value: string): string | undefined {
     if (!this.#isShallow) return name.includes(partyMark) ? value : undefined
-    return name.slice(name.indexOf('-') + 1)
+    return identifierIn(name)
   }
+}
+
+function uniqueId(zk: AnyZooKeeper): string {
+  return randomUuid(bytesClient(zk).world.random).replaceAll('-', '')
+}
+
+/** A new name for a member's node in a ShallowParty. */
+export function shallowName(zk: AnyZooKeeper, identifier: string): string {
+  return `${uniqueId(zk)}-${identifier}`
+}
+
+/** The inverse of {@link shallowName}. */
+export function identifierIn(name: string): string {
+  return name.slice(name.indexOf('-') + 1)
 }

@@ -70,8 +70,7 @@ describe('an identifier with a slash', () => {
     await assert.rejects(shallow.join(id, { deadlineMs: 5_000 }), refused)
     const discovery = serviceDiscovery(zk, path)
     await assert.rejects(discovery.register({ name: 'api', id }, { deadlineMs: 5_000 }), refused)
-    await using shares = setPartitioner(zk, path, { items: ['a'], identifier: id, settleMs: 1 })
-    await assert.rejects(shares.next({ deadlineMs: 5_000 }), refused)
+    assert.throws(() => setPartitioner(zk, path, { items: ['a'], identifier: id }), refused)
   })
 })
 

@@ -66,13 +66,17 @@ export interface ShareTaken {
   readonly client: string
   readonly session: SessionId
   readonly items: readonly string[]
+  /** The fencing token of each item, in the same order. */
+  readonly tokens: readonly Zxid[]
   readonly zxid: Zxid
 }
 
-/** A process releases the items that it was assigned. */
+/** A process releases items that it was assigned. */
 export interface ShareEnded {
   readonly type: 'shareEnded'
   readonly client: string
+  /** Default: all of them. */
+  readonly items?: readonly string[]
 }
 
 /** A process received a configuration, or found it in the configuration's history. The value is JSON. */

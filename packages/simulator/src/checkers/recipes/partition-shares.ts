@@ -1,4 +1,4 @@
-import type { SessionId } from '@quorate/protocol/txn/zxid'
+import type { SessionId, Zxid } from '@quorate/protocol/txn/zxid'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ModelNode } from '../../history/model-tree.ts'
 import type { Observation, ShareTaken } from '../../history/observation.ts'
@@ -6,9 +6,11 @@ import { SiblingChronicle } from '../../history/sibling-chronicle.ts'
 import { formatZxid } from '../../history/txn-chronicle.ts'
 import type { Checker } from '../checker.ts'
 
-interface Share {
-  readonly items: readonly string[]
+interface Owner {
+  readonly client: string
   readonly session: SessionId
+  readonly token: Zxid
+  isWorking: boolean
 }
 
 /**
@@ -16,7 +18,8 @@ interface Share {
  *
  * 1. A client that is assigned an item is first in the queue for the item's lock, in the state that it had seen.
  * 2. No client is assigned an item that another has not released, unless the other client's session has ended.
- * 3. After a period without changes, each item is in exactly one share, provided that any client participates.
+ * 3. An item's token is greater than those of its earlier owners. It stays the same only for the same session.
+ * 4. After a period without changes, each item is in exactly one share, provided that any client participates.
  */
 export class PartitionShares implements Checker {
   readonly name = 'partition-shares'
@@ -25,7 +28,8 @@ export class PartitionShares implements Checker {
   readonly #siblings: SiblingChronicle
   readonly #path: string
   readonly #items: readonly string[]
-  readonly #shareByClient = new Map<string, Share>()
+  /** The latest owner of each item whose session was alive when it was reported. */
+  readonly #ownerByItem = new Map<string, Owner>()
   readonly #restedByClient = new Map<string, readonly string[]>()
 
   constructor(
@@ -43,9 +47,9 @@ export class PartitionShares implements Checker {
       case 'shareTaken':
         return this.#taken(observation)
       case 'shareEnded':
+        return this.#released(observation.client, observation.items)
       case 'memberEnded':
-        this.#shareByClient.delete(observation.client)
-        return undefined
+        return this.#released(observation.client)
       case 'rested':
         if (observation.items !== undefined)
           this.#restedByClient.set(observation.client, observation.items)
@@ -57,19 +61,29 @@ export class PartitionShares implements Checker {
     }
   }
 
-  #taken({ client, session, items, zxid }: ShareTaken): string | undefined {
-    for (const item of items) {
+  #taken({ client, session, items, tokens, zxid }: ShareTaken): string | undefined {
+    const { timeoutMsBySession: alive } = this.#committed.now
+    for (const [at, item] of items.entries()) {
+      const given = `${client} was given ${item} at ${formatZxid(zxid)}`
       const front = frontOf(this.#siblings.at(`${this.#path}/locks/${item}`, zxid))
-      if (front?.owner !== session)
-        return `${client} was given ${item} at ${formatZxid(zxid)} without being first in the queue for its lock`
-      for (const [other, share] of this.#shareByClient) {
-        const isAlive = this.#committed.now.timeoutMsBySession.has(share.session)
-        if (other !== client && isAlive && share.items.includes(item))
-          return `${client} was given ${item} at ${formatZxid(zxid)}, which ${other} has not released`
-      }
+      if (front?.owner !== session) return `${given} without being first in the queue for its lock`
+      const earlier = this.#ownerByItem.get(item)
+      if (earlier?.isWorking && alive.has(earlier.session))
+        return `${given}, which ${earlier.client} has not released`
+      // A process whose session has ended may learn of its grant after its successor.
+      if (!alive.has(session)) continue
+      const token = tokens[at]!
+      const isSameGrant = earlier?.session === session && earlier.token === token
+      if (earlier !== undefined && token <= earlier.token && !isSameGrant)
+        return `${given} with the token ${formatZxid(token)}, after ${earlier.client} had ${formatZxid(earlier.token)}`
+      this.#ownerByItem.set(item, { client, session, token, isWorking: true })
     }
-    this.#shareByClient.set(client, { items, session })
     return undefined
+  }
+
+  #released(client: string, items?: readonly string[]): undefined {
+    for (const [item, owner] of this.#ownerByItem)
+      if (owner.client === client && items?.includes(item) !== false) owner.isWorking = false
   }
 
   #ended(): string | undefined {

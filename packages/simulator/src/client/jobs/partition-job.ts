@@ -1,19 +1,27 @@
-/** Divides a set of items with other clients, and repeatedly joins and leaves. */
-import { setPartitioner, type SetPartitioner, type Share } from '@quorate/recipes'
+/** Divides a set of items with other clients, by shares or by tasks. It repeatedly joins, changes its list of items, and leaves. */
+import type { AbortSignalLike, Zxid } from '@quorate/client/core'
+import { setPartitioner, type SetPartitioner } from '@quorate/recipes'
 import { type JobParts, type MemberJob, memberRoot, type Rest, sessionOf } from './member-job.ts'
 
 export const partitionPath: string = `${memberRoot}/partition`
+/** Every member lists these. */
 export const partitionItems: readonly string[] = ['a', 'b', 'c', 'd']
+/** It sorts last, so that kazoo's division of the others does not depend on it. */
+const optionalItem = 'e'
 
 const settleMs = 300
 const workMsMax = 1_500
-/** Longer than `settleMs`, so that other members must wait for one that releases its share late. */
+/** Longer than `settleMs`, so that other members must wait for one that releases an item late. */
 const lingerMsMax = 800
 const leaveChance = 0.2
+/** One such member makes all use kazoo's division. */
+const kazooChance = 0.1
+const taskFailureChance = 0.2
 
 export class PartitionJob implements MemberJob {
   readonly #parts: JobParts
-  #share: Share | undefined
+  /** The signal that ends the work on each item. */
+  readonly #endByItem = new Map<string, AbortSignalLike>()
   #partitioner: SetPartitioner | undefined
 
   constructor(parts: JobParts) {
@@ -22,65 +30,86 @@ export class PartitionJob implements MemberJob {
   }
 
   rest(): Rest {
-    const share = this.#share
     // This client is not a member if the servers refused its ephemeral node.
     if (this.#partitioner?.members.includes(this.#parts.client) !== true) return {}
-    return { items: share === undefined || share.ended.aborted ? [] : share.items }
+    return { items: [...this.#endByItem].filter(([, end]) => !end.aborted).map(([item]) => item) }
   }
 
   async #takePart(): Promise<void> {
-    const { client, random, zk, isStopping } = this.#parts
-    const options = { items: partitionItems, identifier: client, settleMs }
-    const partitioner: SetPartitioner = setPartitioner(zk, partitionPath, options)
+    const { client, random, zk } = this.#parts
+    const partitioner = setPartitioner(zk, partitionPath, {
+      items: this.#drawItems(),
+      identifier: client,
+      settleMs,
+      ...(random.chance(kazooChance) && { divide: 'kazoo' as const }),
+    })
     this.#partitioner = partitioner
     try {
-      for await (const share of partitioner) {
-        this.#taken(share)
-        try {
-          await this.#work(share)
-        } finally {
-          this.#ended()
-        }
-        if (random.chance(leaveChance) && !isStopping()) break
-      }
+      await (random.chance(0.5) ? this.#useShares(partitioner) : this.#useTasks(partitioner))
     } finally {
       this.#partitioner = undefined
       await partitioner.close()
     }
   }
 
-  #taken(share: Share): void {
-    const { client, holds, observe, zk } = this.#parts
+  #drawItems(): readonly string[] {
+    return this.#parts.random.chance(0.5) ? partitionItems : [...partitionItems, optionalItem]
+  }
+
+  async #useShares(partitioner: SetPartitioner): Promise<void> {
+    const { random, isStopping } = this.#parts
+    for await (const { tokens, ended } of partitioner) {
+      await this.#own(tokens, ended, () => !isStopping() && random.chance(0.5))
+      if (random.chance(leaveChance) && !isStopping()) break
+    }
+  }
+
+  async #useTasks(partitioner: SetPartitioner): Promise<void> {
+    const { random, pause, isStopping } = this.#parts
+    const running = partitioner.run(async (item, { signal, token }) => {
+      const fails = (): boolean => !isStopping() && random.chance(taskFailureChance)
+      await this.#own(new Map([[item, token]]), signal, fails)
+      if (!signal.aborted) throw new Error('The task has failed.')
+    })
+    const change = async (): Promise<void> => {
+      for (;;) {
+        await pause(random.below(2 * workMsMax))
+        if (isStopping() || this.#partitioner !== partitioner) return await running
+        if (random.chance(leaveChance)) return
+        await partitioner.setItems(this.#drawItems())
+      }
+    }
+    await Promise.race([running, change()])
+  }
+
+  /** Simulates work on the items. It may stop before `end` is aborted, and stops late after it. */
+  async #own(
+    tokenByItem: ReadonlyMap<string, Zxid>,
+    end: AbortSignalLike,
+    stopsEarly: () => boolean,
+  ): Promise<void> {
+    const { client, holds, observe, pause, random, zk, isStopping } = this.#parts
     const session = sessionOf(this.#parts)
-    if (session === undefined || share.ended.aborted) return
-    this.#share = share
-    const { items } = share
-    observe({ type: 'shareTaken', client, session, items, zxid: zk.lastZxid })
-    const isOver = (): boolean => share.ended.aborted || share !== this.#share
+    if (session === undefined || end.aborted) return
+    const items = [...tokenByItem.keys()]
+    const tokens = [...tokenByItem.values()]
+    observe({ type: 'shareTaken', client, session, items, tokens, zxid: zk.lastZxid })
+    let isWorking = true
     const lost = {
       get aborted() {
-        return isOver()
+        return end.aborted || !isWorking
       },
     }
-    for (const item of items) holds(`${partitionPath}/locks/${item}/`, { lost })
-  }
-
-  #ended(): void {
-    const { client, observe } = this.#parts
-    this.#share = undefined
-    observe({ type: 'shareEnded', client })
-  }
-
-  /** Simulates work on the assigned items until the assignment ends. Sometimes the work stops earlier, and sometimes later. */
-  async #work({ ended }: Share): Promise<void> {
-    const { random, pause, isStopping } = this.#parts
-    const isOver = new Promise<void>((resolve) => {
-      if (ended.aborted) resolve()
-      else ended.addEventListener('abort', () => resolve())
-    })
+    for (const item of items) {
+      this.#endByItem.set(item, end)
+      holds(`${partitionPath}/locks/${item}/`, { lost })
+    }
+    const isOver = new Promise<void>((resolve) => end.addEventListener('abort', () => resolve()))
     await Promise.race([isOver, pause(random.below(workMsMax))])
-    if (isStopping()) await isOver
-    else if (!ended.aborted && random.chance(0.5)) await isOver
-    else await pause(random.below(lingerMsMax))
+    if (!stopsEarly()) await isOver
+    if (end.aborted && !isStopping()) await pause(random.below(lingerMsMax))
+    isWorking = false
+    for (const item of items) this.#endByItem.delete(item)
+    observe({ type: 'shareEnded', client, items })
   }
 }

@@ -244,7 +244,7 @@ const openByName: Readonly<Record<string, Recipe['open']>> = {
     return async () => {
       for (let isFair = false; !isFair;) {
         const { items, ended } = await partitioner.next()
-        isFair = items.join() === id
+        isFair = items.length === 1
         await job({ lost: ended })
       }
     }

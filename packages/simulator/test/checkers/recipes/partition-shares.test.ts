@@ -34,8 +34,14 @@ function lines(
   return [...sessions, ...nodes]
 }
 
-function taken(client: string, session: SessionId, item: string, zxid: number): Observation {
-  return { type: 'shareTaken', client, session, items: [item], zxid }
+function taken(
+  client: string,
+  session: SessionId,
+  item: string,
+  zxid: number,
+  token = zxid,
+): Observation {
+  return { type: 'shareTaken', client, session, items: [item], tokens: [token], zxid }
 }
 
 function rested(client: string, items: readonly string[] | undefined): Observation {
@@ -62,6 +68,15 @@ test('partition-shares: nobody is given what another one has not given back', ()
     txnOf(5, { type: OpCode.closeSession, paths2Delete: [nodeOf('x', 0)] }, 0, one),
   )
   assert.equal(judged(shares, [...start, over, late]), undefined)
+})
+
+test('partition-shares: the tokens of an item rise from one owner to the next', () => {
+  const back: Observation = { type: 'shareEnded', client: 'a', items: ['x'] }
+  const start = [...lines(['x', one], ['x', two]), taken('a', one, 'x', 4, 3), back]
+  assert.equal(judged(shares, [...start, taken('a', one, 'x', 4, 3)]), undefined)
+  const removal = applied(txnOf(5, { type: OpCode.delete, path: nodeOf('x', 0) }))
+  assert.equal(judged(shares, [...start, removal, taken('b', two, 'x', 5, 4)]), undefined)
+  assert.match(judged(shares, [...start, removal, taken('b', two, 'x', 5, 3)])!, /after a had/)
 })
 
 test('partition-shares: in the end each item is in exactly one share', () => {

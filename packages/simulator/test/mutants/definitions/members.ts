@@ -68,26 +68,23 @@ const nodeMutants: readonly Mutant[] = [
 const shareMutants: readonly Mutant[] = [
   {
     name: 'shares-without-locks',
-    explanation: 'Members take their shares of the items without locking them.',
+    explanation: 'Members take their items without waiting for the locks.',
     edits: [
       {
-        file: 'recipes/src/group/set-partitioner.ts',
-        original: 'if (await this.#lock(items, share, limit)) return',
-        replacement: 'return',
+        file: 'recipes/src/partitioner/item-owners.ts',
+        original: "new Mutex(this.#zk, lockPathOf(this.#path, item), { layout: 'kazoo' })",
+        replacement: 'new Mutex(this.#zk, `${this.#path}/other/${item}`)',
       },
     ],
   },
   {
     name: 'shares-given-back-early',
-    explanation:
-      'A share is released when the membership changes, while its owner is still working on it.',
+    explanation: 'An item that moves is released while its owner is still working on it.',
     edits: [
       {
-        file: 'recipes/src/group/set-partitioner.ts',
-        original:
-          "this.#share?.abort(new Error('The members have changed. Request the next share.'))",
-        replacement:
-          "this.#share?.abort(new Error('The members have changed. Request the next share.'))\n        void this.#release()",
+        file: 'recipes/src/partitioner/item-owners.ts',
+        original: 'this.#tasks.add(task)',
+        replacement: "stop.addEventListener('abort', () => held.release().catch(() => {}))",
       },
     ],
   },

@@ -4,7 +4,7 @@ import type { ZooKeeper } from '@quorate/client'
 import { ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
 import { callerOf } from '@quorate/client/calls/caller'
 import { startInMemoryServer } from '@quorate/testkit'
-import { setPartitioner, type SetPartitioner } from '../../src/index.ts'
+import { Mutex, setPartitioner, type SetPartitioner } from '../../src/index.ts'
 import { other, path, server, useTwoClients, zk } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
@@ -47,14 +47,48 @@ describe('a set partitioner', () => {
     const waiting = second.next()
     await over(all.ended)
     const [one, two] = await Promise.all([first.next(), waiting])
-    assert.deepEqual(one.items, ['a', 'c', 'e'])
-    assert.deepEqual(two.items, ['b', 'd'])
+    assert.deepEqual(one.items, ['a', 'b', 'c'])
+    assert.deepEqual(two.items, ['d', 'e'])
+    assert.equal(one.tokens.get('a'), all.tokens.get('a'))
+    assert.ok(two.tokens.get('d')! > all.tokens.get('d')!)
 
     await second.close()
     await over(one.ended)
     assert.deepEqual((await first.next()).items, items)
     await first.close()
     for (const item of items) assert.deepEqual(await zk.children(`${path}/locks/${item}`), [])
+  })
+
+  it('does not end a share whose items stay', limits, async () => {
+    await using memory = await startInMemoryServer()
+    const options = { items: ['a'], settleMs: 0 }
+    const share = await setPartitioner(await memory.client(), path, options).next()
+    const second = setPartitioner(await memory.client(), path, options)
+    assert.deepEqual((await second.next()).items, [])
+    await second.close()
+    await memory.advance(2_000)
+    assert.equal(share.ended.aborted, false)
+  })
+
+  it('gives out the free items while another one is still held', limits, async () => {
+    await using memory = await startInMemoryServer()
+    const held = await new Mutex(await memory.client(), `${path}/locks/b`).acquire()
+    const partitioner = setPartitioner(await memory.client(), path, { items, settleMs: 0 })
+    const first = partitioner.next()
+    await memory.advance(1_000)
+    assert.deepEqual((await first).items, ['a', 'c', 'd', 'e'])
+    await held.release()
+    await over((await first).ended)
+    assert.deepEqual((await partitioner.next()).items, items)
+  })
+
+  it('lets timers run between shares that are requested in a tight loop', limits, async () => {
+    let isDue = false
+    for await (const _ of joined(zk, 'only')) {
+      if (isDue) break
+      setTimeout(() => (isDue = true))
+    }
+    assert.ok(isDue)
   })
 
   it('never has an item in two shares', { timeout: 60_000 }, async () => {
@@ -103,9 +137,8 @@ describe('a set partitioner', () => {
     await memory.advance(1_000)
     await leaves
     await share
-    const next = staying.next()
     await memory.advance(1_000)
-    assert.deepEqual((await next).items, items)
+    assert.deepEqual((await staying.next()).items, items)
     await assert.rejects(leaving.next(), /was closed/)
   })
 
