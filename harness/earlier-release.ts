@@ -16,7 +16,7 @@ export async function quorateAt(commit: string): Promise<QuorateProgram> {
  * @returns a temporary copy of the commit's `packages` directory. A program in it imports those packages under `--conditions=source`.
  * @throws Error if the clone does not have the commit
  */
-async function packagesAt(commit: string): Promise<string> {
+export async function packagesAt(commit: string): Promise<string> {
   const packages = await directoryAt(commit, 'packages')
   symlinkSync(join(repositoryRoot, 'node_modules'), join(packages, '../node_modules'))
   // Node finds this directory first, so the packages import each other and not those of this checkout.
