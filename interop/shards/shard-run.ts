@@ -51,8 +51,6 @@ export class ShardRun implements AsyncDisposable {
 
   /** Waits until the running replicas work on all items, in equal parts. */
   async awaitBalance(): Promise<void> {
-    const countOf = (replica: ChildProgram, type: Event['type']): number =>
-      eventsOf(replica).filter((it) => it.type === type).length
     const share = itemCount / this.replicas.length
     await until(() =>
       this.replicas.every((it) => countOf(it, 'started') - countOf(it, 'aborted') === share),
@@ -99,6 +97,10 @@ export class ShardRun implements AsyncDisposable {
 
 export function nowMs(): number {
   return Number(process.hrtime.bigint() / 1_000_000n)
+}
+
+function countOf(replica: ChildProgram, type: Event['type']): number {
+  return eventsOf(replica).filter((it) => it.type === type).length
 }
 
 function eventsOf(replica: ChildProgram): readonly Event[] {

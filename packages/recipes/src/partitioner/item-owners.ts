@@ -42,6 +42,7 @@ export class ItemOwners<C extends ClientCodec> {
   /** Reports a refusal once, not once per item. */
   readonly #warnings: Setbacks
   #hasRun = false
+  #hasParent = false
 
   constructor(zk: ZooKeeper<C>, path: string, work: ItemWork<C>) {
     this.#zk = zk
@@ -116,14 +117,24 @@ export class ItemOwners<C extends ClientCodec> {
 
   /** The turn lasts until the contender is in the lock's queue. */
   #acquire(item: string, signal: Signal): Promise<HeldLock<C>> {
-    const mutex = new Mutex(this.#zk, lockPathOf(this.#path, item), { layout: 'kazoo' })
+    const path = lockPathOf(this.#path, item)
+    const mutex = new Mutex(this.#zk, path, { layout: 'kazoo' })
     return new Promise((resolve, reject) => {
       const queue = (queued: () => void): void => {
+        this.#createParents(path, signal)
         const node = mutex.reach({ signal }, queued).finally(queued)
         node.then((it) => new HeldLock(this.#zk, it)).then(resolve, reject)
       }
       void this.#inTurn(() => new Promise<void>(queue))
     })
+  }
+
+  /** The lock would create them too, but only after a failed request for each. It also meets and reports any error. */
+  #createParents(lockPath: string, signal: Signal): void {
+    const parents = this.#hasParent ? [lockPath] : [childPath(this.#path, 'locks'), lockPath]
+    this.#hasParent = true
+    for (const path of parents)
+      this.#client.create(path, undefined, { container: true, signal }).catch(() => {})
   }
 
   async #runTask(item: string, held: HeldLock<C>, stop: Signal): Promise<void> {

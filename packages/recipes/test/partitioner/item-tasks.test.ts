@@ -40,20 +40,20 @@ async function openGroup(t: TestContext) {
   }
   const itemsOf = (identifier: string) =>
     [...ownerByItem.keys()].filter((item) => ownerByItem.get(item) === identifier).toSorted()
-  const sizes = (...identifiers: string[]) => identifiers.map((it) => itemsOf(it).length)
+  const sizes = (...identifiers: string[]) => identifiers.map((name) => itemsOf(name).length)
   return { server, join, ownerByItem, stops, itemsOf, sizes }
 }
 
 describe('the tasks of a partitioner', () => {
   it('are interrupted only for the items that a new member takes', async (t) => {
     const { server, join, stops, sizes } = await openGroup(t)
-    for (const name of 'abc') await join(name)
+    for (const name of ['a', 'b', 'c']) await join(name)
     await server.advance(2_000)
-    assert.deepEqual([sizes(...'abc'), stops], [[4, 4, 4], []])
+    assert.deepEqual([sizes('a', 'b', 'c'), stops], [[4, 4, 4], []])
     await join('d')
     await server.advance(2_000)
-    assert.deepEqual(sizes(...'abcd'), [3, 3, 3, 3])
-    assert.deepEqual(stops.toSorted(), [...'abc'])
+    assert.deepEqual(sizes('a', 'b', 'c', 'd'), [3, 3, 3, 3])
+    assert.deepEqual(stops.toSorted(), ['a', 'b', 'c'])
   })
 
   it('pass on without a settling time in a rolling deploy', async (t) => {
@@ -72,14 +72,20 @@ describe('the tasks of a partitioner', () => {
     assert.deepEqual(sizes('new-0', 'new-1', 'new-2'), [4, 4, 4])
   })
 
-  it('of healthy members continue through a crash, and through its recovery', async (t) => {
+  it('of healthy members continue through a crash', async (t) => {
     const { server, join, stops, sizes } = await openGroup(t)
     const { zk } = await join('a')
-    for (const name of 'bc') await join(name)
+    for (const name of ['b', 'c']) await join(name)
     await server.advance(2_000)
     server.isolate(zk)
     await server.advance(2 * zk.timeout)
-    assert.deepEqual([sizes(...'abc'), stops], [[0, 6, 6], [...'aaaa']])
+    assert.deepEqual(
+      [sizes('a', 'b', 'c'), stops],
+      [
+        [0, 6, 6],
+        ['a', 'a', 'a', 'a'],
+      ],
+    )
   })
 
   it('start again after the session has been renewed', async (t) => {
@@ -109,7 +115,8 @@ describe('the tasks of a partitioner', () => {
 
   it('follow a list that changes, and that differs between the members', async (t) => {
     const { server, join, stops, itemsOf, sizes } = await openGroup(t)
-    const [a, b] = [await join('a'), await join('b')]
+    const a = await join('a')
+    const b = await join('b')
     await server.advance(2_000)
     await a.partitioner.setItems([...items, 'new'])
     await server.advance(2_000)
@@ -117,7 +124,7 @@ describe('the tasks of a partitioner', () => {
     const next = [...items.slice(1), 'new']
     await Promise.all([a.partitioner.setItems(next), b.partitioner.setItems(next)])
     await server.advance(2_000)
-    assert.deepEqual([...itemsOf('a'), ...itemsOf('b')].toSorted(), next.toSorted())
+    assert.deepEqual(new Set([...itemsOf('a'), ...itemsOf('b')]), new Set(next))
     assert.deepEqual(sizes('a', 'b'), [6, 6])
     assert.ok(stops.length <= 2)
   })
@@ -144,7 +151,7 @@ describe('the tasks of a partitioner', () => {
   it("use kazoo's division beside a member that lists no items, and keep theirs when it leaves", async (t) => {
     const { server, join, stops, itemsOf, sizes } = await openGroup(t)
     const foreign = await party(await server.client(), `${path}/party`, { shallow: true }).join('b')
-    for (const name of 'ac') await join(name, { items: named(6) })
+    for (const name of ['a', 'c']) await join(name, { items: named(6) })
     await server.advance(2_000)
     assert.deepEqual([itemsOf('a'), itemsOf('c')].map(String), ['s10,s13', 's12,s15'])
     await foreign.close()
@@ -156,7 +163,7 @@ describe('the tasks of a partitioner', () => {
     await using server = await startInMemoryServer()
     const zk = await server.client()
     const warn = t.mock.method(
-      callerOf(zk).shared.world as Required<typeof zk.world>,
+      callerOf(zk).shared.world as { warn(error: Error): void },
       'warn',
       () => {},
     )

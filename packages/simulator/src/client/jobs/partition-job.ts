@@ -66,8 +66,8 @@ export class PartitionJob implements MemberJob {
 
   async #useTasks(partitioner: SetPartitioner): Promise<void> {
     const { random, pause, isStopping } = this.#parts
+    const fails = (): boolean => !isStopping() && random.chance(taskFailureChance)
     const running = partitioner.run(async (item, { signal, token }) => {
-      const fails = (): boolean => !isStopping() && random.chance(taskFailureChance)
       await this.#own(new Map([[item, token]]), signal, fails)
       if (!signal.aborted) throw new Error('The task has failed.')
     })

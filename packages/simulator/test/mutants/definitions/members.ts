@@ -72,8 +72,8 @@ const shareMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'recipes/src/partitioner/item-owners.ts',
-        original: "new Mutex(this.#zk, lockPathOf(this.#path, item), { layout: 'kazoo' })",
-        replacement: 'new Mutex(this.#zk, `${this.#path}/other/${item}`)',
+        original: 'const path = lockPathOf(this.#path, item)',
+        replacement: 'const path = lockPathOf(`${this.#path}/other`, item)',
       },
     ],
   },
