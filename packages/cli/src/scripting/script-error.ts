@@ -24,6 +24,14 @@ export type ScriptErrorCode =
   | 'LOCK_LOST'
   /** The key in `--once` is older than the 50 that are remembered, so the command was not run. Use keys that increase with time. */
   | 'FIRING_TOO_OLD'
+  /** The key in `--once` was claimed long ago and has come again, so the command was not run. Use `--every`, or a key with the full date and time in UTC. */
+  | 'FIRING_KEY_REPEATED'
+  /** The key in `--once` is far ahead of the servers' clock and of the job's other keys, so the command was not run. Check the clock of this machine. */
+  | 'FIRING_IN_FUTURE'
+  /** The firing has failed before, and `--retries` allows no further attempt. */
+  | 'FIRING_FAILED'
+  /** The command after `--` has exceeded `--time-limit`, and was stopped. */
+  | 'COMMAND_TIMEOUT'
   /** The command after `--` was not found. */
   | 'COMMAND_NOT_FOUND'
   /** The command after `--` cannot be executed. */
@@ -59,7 +67,10 @@ const exits: Readonly<
     meaning: 'the cursor in --from has expired or is invalid',
     codes: ['CursorExpired', 'CursorForeign', 'CursorInvalid'],
   },
-  124: { meaning: 'the time limit in --wait has passed', codes: ['LOCK_TIMEOUT'] },
+  124: {
+    meaning: 'the time in --wait or --time-limit has passed',
+    codes: ['LOCK_TIMEOUT', 'COMMAND_TIMEOUT'],
+  },
   125: { meaning: 'the lock or leadership was lost', codes: ['LOCK_LOST'] },
   126: { meaning: 'COMMAND cannot be executed', codes: ['COMMAND_NOT_EXECUTABLE'] },
   127: { meaning: 'COMMAND was not found', codes: ['COMMAND_NOT_FOUND'] },

@@ -1,14 +1,16 @@
 /**
  * The value of the node that remembers a job's firings. It is JSON:
  *
- *     { "version": 1, "forgottenUpTo"?: key, "firings": [{ "key", "id", "outcome", "claim" }, …] }
+ *     { "version": 1, "forgottenUpTo"?: key, "firings": [{ "key", "id", "outcome", "claim", "v"?: 2, … }, …] }
  *
- * 1. Every key that was ever claimed is in `firings`, or is at most `forgottenUpTo`. So no key is claimed twice.
- * 2. `firings` is in the order of the claims. It has several keys, because a process with a slow clock claims an earlier key later.
- * 3. The lowest key is forgotten first. A single key from the far future therefore blocks no other.
+ * Release 0.9.0 shares the node. It requires `version` 1 and the four outcomes, and keeps unknown fields only inside an entry. So every
+ * later field is in an entry, and `v` is the version of that entry.
+ *
+ * `firings` is in the order of the claims. It has several keys, because a process with a slow clock claims an earlier key later.
  */
 import { ZooKeeperError } from '@quorate/client/core'
 import { isJsonObject, parseJson } from '@quorate/protocol/platform/json'
+import { dateOf } from './key-time.ts'
 
 const outcomes = ['unfinished', 'succeeded', 'failed', 'skipped'] as const
 
@@ -23,12 +25,12 @@ export type FiringOutcome = (typeof outcomes)[number]
 
 /** One claimed firing of a job. */
 export interface Firing {
-  /** The name of the firing. A `Date` is stored in ISO 8601 form. */
+  /** The name of the firing. A `Date` is stored in ISO 8601 form. A firing by period gets a unique name. */
   readonly key: string
   /** The `id` option of the process that claimed it, by default `HOST:PID`. */
   readonly id: string
   readonly outcome: FiringOutcome
-  /** When its latest attempt was claimed, by the servers' clock. Absent if release 0.9.0 claimed it. */
+  /** When its latest attempt was claimed, by the servers' clock. Absent or estimated if release 0.9.0 claimed it. */
   readonly startedAt?: Date
   /** How long its latest attempt took. Absent while it is `unfinished`. */
   readonly durationMs?: number
@@ -39,7 +41,16 @@ export interface Firing {
 }
 
 export interface ClaimedFiring extends Omit<Firing, 'startedAt'> {
+  readonly v?: typeof entryVersion
   readonly startedAtMs?: number
+  /** The node's version after the claim. While the node has that version, its mtime is the exact time of the claim. */
+  readonly writtenAs?: number | undefined
+  /** The period, if the firing was claimed by one. */
+  readonly everyMs?: number
+  /** With `everyMs`: when the next firing is due. */
+  readonly dueMs?: number
+  /** The attempt has failed, but could not be stopped. */
+  readonly mayBeRunning?: boolean
   /** A random text by which a process recognises its own claim after a lost reply. */
   readonly claim: string
 }
@@ -50,15 +61,16 @@ export interface FiringRecord {
 }
 
 const formatVersion = 1
+export const entryVersion = 2
 
-/** A job that fires every second tolerates clocks that differ by this many seconds. The node stays at about 6 KB. */
+/** A job that fires every second tolerates clocks that differ by this many seconds. The node stays at about 10 KB. */
 export const firingsMax = 50
 
 /** Enough for nanoseconds since 1970. */
 const digitsMax = 20
 
 /** Compares as text, but runs of digits as numbers, so that `9` precedes `10`. */
-function rankOf(key: string): string {
+export function rankOf(key: string): string {
   return key.replaceAll(/\d+/g, (digits) => digits.padStart(digitsMax, '0'))
 }
 
@@ -66,15 +78,34 @@ export function mayBeForgotten({ forgottenUpTo }: FiringRecord, key: string): bo
   return forgottenUpTo !== undefined && rankOf(key) <= rankOf(forgottenUpTo)
 }
 
-/** @param firing must be neither in the record nor forgotten */
-export function withFiring(record: FiringRecord, firing: ClaimedFiring): FiringRecord {
-  const { firings, forgottenUpTo } = record
-  if (firings.length < firingsMax) return { forgottenUpTo, firings: [...firings, firing] }
-  const lowest = firings.reduce((a, b) => (rankOf(b.key) < rankOf(a.key) ? b : a))
-  return {
-    forgottenUpTo: mayBeForgotten(record, lowest.key) ? forgottenUpTo : lowest.key,
-    firings: [...firings.filter((it) => it !== lowest), firing],
-  }
+export function withReplaced(
+  record: FiringRecord,
+  old: ClaimedFiring,
+  firing: ClaimedFiring,
+): FiringRecord {
+  return { ...record, firings: record.firings.map((it) => (it === old ? firing : it)) }
+}
+
+/**
+ * Takes the time of the latest claim from the node's Stat. The claimant wrote the time that it had read before, and may have been paused
+ * in between. Release 0.9.0 writes no time, and then the mtime is an upper bound.
+ */
+export function withExactTimes(
+  record: FiringRecord,
+  { version, mtime }: { readonly version: number; readonly mtime: number },
+): FiringRecord {
+  const last = record.firings.at(-1)
+  const firings = record.firings.map((firing): ClaimedFiring => {
+    if (firing === last && firing.startedAtMs === undefined)
+      return { ...firing, v: entryVersion, startedAtMs: mtime }
+    if (firing.writtenAs === undefined) return firing
+    const { writtenAs, ...rest } = firing
+    if (writtenAs !== version) return rest
+    const { everyMs, dueMs, attempts } = firing
+    if (everyMs === undefined || attempts !== 1) return { ...rest, startedAtMs: mtime }
+    return { ...rest, startedAtMs: mtime, dueMs: Math.max(dueMs ?? 0, mtime + everyMs) }
+  })
+  return { ...record, firings }
 }
 
 export function formatRecord({ forgottenUpTo, firings }: FiringRecord): string {
@@ -119,11 +150,6 @@ function firingOf(firing: ClaimedFiring): Firing {
   }
 }
 
-function dateOf(timeMs: number): Date {
-  // oxlint-disable-next-line no-restricted-globals -- This converts a time, and reads no clock.
-  return new Date(timeMs)
-}
-
 function isRecord(json: unknown): json is FiringRecord {
   if (!isJsonObject(json)) return false
   const { version, forgottenUpTo = '', firings } = json
@@ -137,8 +163,22 @@ function isRecord(json: unknown): json is FiringRecord {
 
 function isFiring(json: unknown): boolean {
   if (!isJsonObject(json)) return false
-  const { key, id, claim, outcome } = json
-  return [key, id, claim].every((it) => typeof it === 'string') && isOutcome(outcome)
+  const { key, id, claim, outcome, v = entryVersion, reason = '' } = json
+  return (
+    v === entryVersion &&
+    [key, id, claim, reason].every((it) => typeof it === 'string') &&
+    numberFields.every((name) => json[name] === undefined || isInRange(json[name])) &&
+    isOutcome(outcome)
+  )
+}
+
+const numberFields = ['startedAtMs', 'durationMs', 'attempts', 'writtenAs', 'everyMs', 'dueMs']
+
+/** The limit of a `Date`. */
+const timeMsMax = 8.64e15
+
+function isInRange(value: unknown): boolean {
+  return typeof value === 'number' && Math.abs(value) <= timeMsMax
 }
 
 export function isOutcome(value: unknown): value is FiringOutcome {

@@ -6,6 +6,19 @@ export type RecipeErrorCode =
   | 'CacheTooLarge'
   /** An update lost to concurrent writers in each of `attemptsMax` attempts. It changed nothing. */
   | 'Contended'
+  /** A warning: the servers' clock has moved back, so the last firing of a job now counts as claimed at present. Check their clocks. */
+  | 'FiringClockMoved'
+  /** A warning: the firing has failed in an earlier call, and is not run again. The option `retries` allows more attempts. */
+  | 'FiringFailed'
+  /** A key names a time far ahead of the servers' clock and of the job's other keys. Check the clock of this machine. */
+  | 'FiringInFuture'
+  /**
+   * A key was claimed long ago, or does not increase with time, so the job may miss firings. Without clear evidence of that, this is only a
+   * warning. Use `everyMs`, or keys that contain the full date and time.
+   */
+  | 'FiringKeyRepeated'
+  /** A job has exceeded `timeLimitMs`. This is also the reason of its `signal`. */
+  | 'FiringTimedOut'
   /**
    * A firing is older than the 50 that its job remembers, so it may have run already. Check the clock of this machine, and use keys that
    * increase with time.

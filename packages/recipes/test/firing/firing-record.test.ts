@@ -6,9 +6,10 @@ import {
   firingsMax,
   formatRecord,
   mayBeForgotten,
+  parseFirings,
   parseRecord,
-  withFiring,
 } from '../../src/firing/firing-record.ts'
+import { withFiring } from '../../src/firing/forgetting.ts'
 
 function isFree(record: FiringRecord, key: string): boolean {
   return !record.firings.some((one) => one.key === key) && !mayBeForgotten(record, key)
@@ -20,7 +21,7 @@ function claimAll(keys: readonly string[]): readonly string[] {
   return keys.filter((key) => {
     const record = parseRecord(text, '/job')
     if (!isFree(record, key)) return false
-    const next = withFiring(record, { key, id: 'me', outcome: 'unfinished', claim: key })
+    const next = withFiring(record, { key, id: 'me', outcome: 'unfinished', claim: key }, 0)
     assert.ok(next.firings.length <= firingsMax)
     text = formatRecord(next)
     return true
@@ -59,6 +60,30 @@ it('reads format 1', () => {
     [false, true, false],
   )
   assert.equal(formatRecord(record), stored)
+})
+
+it('reads entries of version 2, newest first', () => {
+  const stored =
+    '{"version":1,"firings":[{"key":"a","id":"old","outcome":"skipped","claim":"0c9a"},{"key":"2027-01-04T03:00:00.012Z_2","everyMs":86400000,"dueMs":1799118000015,"id":"web-2:4711","outcome":"failed","claim":"77e1","v":2,"startedAtMs":1799031600015,"attempts":2,"durationMs":5000,"reason":"timed out","mayBeRunning":true}]}'
+  assert.deepEqual(parseFirings(stored, '/job'), [
+    {
+      key: '2027-01-04T03:00:00.012Z_2',
+      id: 'web-2:4711',
+      outcome: 'failed',
+      startedAt: new Date('2027-01-04T03:00:00.015Z'),
+      durationMs: 5_000,
+      attempts: 2,
+      reason: 'timed out',
+    },
+    { key: 'a', id: 'old', outcome: 'skipped' },
+  ])
+  assert.equal(formatRecord(parseRecord(stored, '/job')), stored)
+  for (const [right, wrong] of [
+    ['"v":2', '"v":3'],
+    ['1799031600015', '1e99'],
+    ['5000', '"5000"'],
+  ])
+    assert.throws(() => parseRecord(stored.replace(right, wrong), '/job'), { code: 'InvalidValue' })
 })
 
 it('refuses any other value', () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { Perms, type ZooKeeper } from '@quorate/client/core'
-import { oncePerFiring } from '../../src/index.ts'
+import { Perms, ZooKeeperError } from '@quorate/client/core'
+import { bytesClient } from '../../src/foundation/bytes-client.ts'
+import { type OncePerFiring, oncePerFiring } from '../../src/index.ts'
 import { other, server, useInMemoryServer, zk } from '../support/in-memory-server.ts'
-import { unsureClient } from '../support/unsure-client.ts'
 
 useInMemoryServer()
 
@@ -17,8 +17,13 @@ async function inTime<T>(call: Promise<T>, ms = 1_000): Promise<T> {
   return call
 }
 
+async function lastOf(job: OncePerFiring<'utf8'>): Promise<object> {
+  const { key, id, outcome } = (await job.last())!
+  return { key, id, outcome }
+}
+
 describe('a firing', () => {
-  it('runs in one of many processes that fire at once, and leaves one node', async () => {
+  it('runs in one of many processes that fire at once, and leaves two nodes', async () => {
     const clients = await Promise.all(Array.from({ length: 10 }, () => server.client()))
     const runs: string[] = []
     const results = await inTime(
@@ -30,7 +35,7 @@ describe('a firing', () => {
     )
     assert.deepEqual(runs.toSorted(), ['1', '2', '3'])
     assert.equal(results.filter(Boolean).length, 3)
-    assert.deepEqual(await zk.subtree(path), [path, `${path}/firings`])
+    assert.deepEqual((await zk.children(path)).toSorted(), ['clock', 'firings'])
   })
 
   it('does not run again after its job and its session have ended', async () => {
@@ -49,12 +54,19 @@ describe('a firing', () => {
   it('is rejected once it is older than all that are remembered', async () => {
     const job = oncePerFiring(zk, path)
     for (let key = 1; key <= 51; key++) await job.claim(key)
-    await assert.rejects(job.run(1, never), { code: 'FiringTooOld', message: /"1" of \/jobs/ })
+    await assert.rejects(job.run(1, never), { code: 'FiringTooOld', message: /\/jobs.*firing "1"/ })
     assert.equal(await job.claim(2), false)
   })
 
-  it('runs if the reply to its claim is lost and the server cannot tell the outcome', async () => {
-    const job = oncePerFiring(unsureClient(zk) as ZooKeeper, path)
+  it('runs if the reply to its claim is lost and the server cannot tell the outcome', async (context) => {
+    const client = bytesClient(zk)
+    const set = client.set.bind(client)
+    context.mock.method(client, 'set', async (...args: Parameters<typeof set>) => {
+      const stat = await set(...args)
+      if (!args[0].endsWith('firings')) return stat
+      throw new ZooKeeperError('ConnectionLoss', { applied: 'unknown' })
+    })
+    const job = oncePerFiring(zk, path)
     let runCount = 0
     assert.equal(await inTime(job.run(1, () => runCount++)), true)
     assert.equal(runCount, 1)
@@ -103,20 +115,20 @@ describe('the last firing', () => {
     const job = oncePerFiring(zk, path, { id: 'web-1' })
     const reader = oncePerFiring(other, path)
     await job.run('a', async () => {
-      assert.deepEqual(await reader.last(), { key: 'a', id: 'web-1', outcome: 'unfinished' })
+      assert.deepEqual(await lastOf(reader), { key: 'a', id: 'web-1', outcome: 'unfinished' })
     })
     assert.equal((await reader.last())?.outcome, 'succeeded')
     await assert.rejects(
       job.run('b', () => Promise.reject(new Error('no paper'))),
       /no paper/,
     )
-    assert.deepEqual(await reader.last(), { key: 'b', id: 'web-1', outcome: 'failed' })
+    assert.deepEqual(await lastOf(reader), { key: 'b', id: 'web-1', outcome: 'failed' })
   })
 
   it('stays the last when an earlier one ends', async () => {
     const job = oncePerFiring(zk, path, { id: 'web-1' })
     await job.run(1, () => job.claim(2))
-    assert.deepEqual(await job.last(), { key: '2', id: 'web-1', outcome: 'unfinished' })
+    assert.deepEqual(await lastOf(job), { key: '2', id: 'web-1', outcome: 'unfinished' })
   })
 
   it('stays unfinished if the client closes during the job, which still succeeds', async () => {
@@ -136,7 +148,7 @@ describe('with noOverlap', () => {
     })
     assert.equal(await first.run(2, never), false)
     assert.equal(await second.run(3, () => {}), true)
-    assert.deepEqual(await zk.children(path), ['firings'])
+    assert.deepEqual((await zk.children(path)).toSorted(), ['clock', 'firings'])
   })
 
   it('a job may take longer than the deadline of its claim', async () => {

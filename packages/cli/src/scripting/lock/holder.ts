@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeperError } from '@quorate/client'
 import { mayPass, refusalOf, Setbacks } from '@quorate/client/passing-errors'
-import { type FiringOutcome, type HeldLock, type LockLayout, Mutex } from '@quorate/recipes'
+import { type HeldLock, type LockLayout, Mutex } from '@quorate/recipes'
+import type { AttemptEnd } from '@quorate/recipes/firing/firing-claims'
 import type { Client } from '../../connection/tool-session.ts'
 import type { Messages } from '../../terminal/messages.ts'
 import { withoutDeadline } from '../script-command.ts'
@@ -11,7 +12,7 @@ import { Job, signalExitCode } from './job.ts'
 import { controlSignals, endingSignals, onSignals } from './job-signals.ts'
 import { Lease } from './lease.ts'
 import { ensurePersistent } from './lock-path.ts'
-import { OnceClaim } from './once.ts'
+import { OnceClaim, type Schedule } from './once.ts'
 
 export interface HolderOptions {
   readonly path: string
@@ -24,10 +25,15 @@ export interface HolderOptions {
   /** Empty if there is none. */
   readonly command: readonly string[]
   /** The firing to claim. If another process has claimed it, nothing is run. */
-  readonly onceKey?: string | undefined
+  readonly schedule?: Schedule | undefined
+  /** Undefined to let the command run without a limit. */
+  readonly timeLimitMs: number | undefined
 }
 
 type Held = HeldLock<'bytes'>
+type Variables = Readonly<Record<string, string>>
+/** The command's exit code, unless it was stopped at its time limit. */
+type Exit = number | 'timed out'
 
 /** For the processes that outlive an interrupted command. */
 const leftoverGraceMs = 10_000
@@ -40,7 +46,8 @@ export class Holder {
   readonly #interruption = Promise.withResolvers<void>()
   #signal: NodeJS.Signals | undefined
   #job: Job | undefined
-  #outcome: FiringOutcome = 'skipped'
+  /** How the current attempt has ended so far. */
+  #end: AttemptEnd = { outcome: 'skipped' }
 
   constructor(zk: Client, options: HolderOptions, messages: Messages) {
     this.#zk = zk
@@ -55,28 +62,65 @@ export class Holder {
    */
   async run(announce: (held: Held) => void): Promise<number> {
     using _ = onSignals([...endingSignals, ...controlSignals()], (name) => this.#signalled(name))
-    const { path, id, onceKey: key } = this.#options
-    let won: OnceClaim | undefined
+    const { path, id, schedule } = this.#options
     try {
-      if (key !== undefined) {
-        const claim = new OnceClaim(this.#zk, { path, id, key }, this.#messages)
-        const isWon = await Promise.race([claim.take(), this.#interruption.promise])
-        if (!isWon) return this.#signal === undefined ? 0 : signalExitCode(this.#signal)
-        won = claim
-      }
-      const held = await this.#acquire()
-      if (held === undefined || this.#signal !== undefined) return signalExitCode(this.#signal!)
-      const exitCode = await this.#hold(held, announce)
-      if (exitCode === 0) this.#outcome = 'succeeded'
-      await held.release({ deadlineMs: this.#zk.timeout }).catch(() => {
-        this.#messages.warn(`The ${this.#options.subject} will be released when its session ends.`)
-      })
-      return exitCode
+      if (schedule === undefined) return await this.#runLocked(announce)
+      const claim = new OnceClaim(this.#zk, { path, id, ...schedule }, this.#messages)
+      return await this.#runFiring(claim, announce)
     } finally {
-      await won?.record(this.#outcome)
       // Ending the session removes any node that is left. The servers may be unreachable, and then they expire it.
       await this.#zk.close({ deadlineMs: closeAfterFailureMs })
     }
+  }
+
+  /** The result is that of the last attempt that this process has made. */
+  async #runFiring(claim: OnceClaim, announce: (held: Held) => void): Promise<number> {
+    const interruption = this.#interruption.promise
+    let attempt = await Promise.race([claim.take(), interruption])
+    let result = Promise.resolve(0)
+    while (attempt !== undefined) {
+      this.#end = { outcome: 'skipped' }
+      result = this.#runLocked(announce, {
+        QUORATE_FIRING: attempt.key,
+        QUORATE_ATTEMPT: String(attempt.number),
+      })
+      // After a lost lock, this process may no longer reach the servers.
+      const mayGoOn = await result.then(
+        () => true,
+        (error: ScriptError) => error.code === 'COMMAND_TIMEOUT',
+      )
+      const end = this.#end
+      await claim.record(attempt, end)
+      const pauseMs = claim.retryPauseMs(attempt)
+      const hasFailed = end.outcome === 'failed' && !end.mayBeRunning
+      if (!mayGoOn || !hasFailed || pauseMs === undefined || this.#signal !== undefined)
+        return result
+      this.#messages.warn(
+        `Attempt ${attempt.number} has failed (${end.reason}). The next one starts in ${pauseMs / 1_000} s.`,
+      )
+      await this.#pause(pauseMs)
+      if (this.#signal !== undefined) break
+      attempt = await Promise.race([claim.take(attempt), interruption])
+    }
+    return this.#signal === undefined ? result : signalExitCode(this.#signal)
+  }
+
+  async #pause(delayMs: number): Promise<void> {
+    const elapsed = Promise.withResolvers<void>()
+    using _ = setTimeout(elapsed.resolve, delayMs)
+    await Promise.race([elapsed.promise, this.#interruption.promise])
+  }
+
+  async #runLocked(announce: (held: Held) => void, variables: Variables = {}): Promise<number> {
+    const held = await this.#acquire()
+    if (held === undefined || this.#signal !== undefined) return signalExitCode(this.#signal!)
+    const exitCode = await this.#hold(held, announce, variables)
+    await held.release({ deadlineMs: this.#zk.timeout }).catch(() => {
+      this.#messages.warn(`The ${this.#options.subject} will be released when its session ends.`)
+    })
+    if (exitCode !== 'timed out') return exitCode
+    const message = `The command was stopped after its time limit of ${this.#options.timeLimitMs} ms.`
+    throw new ScriptError('COMMAND_TIMEOUT', message)
   }
 
   #signalled(signal: NodeJS.Signals): void {
@@ -140,37 +184,62 @@ export class Holder {
     return new Mutex(zk, path, { id, layout })
   }
 
-  async #hold(held: Held, announce: (held: Held) => void): Promise<number> {
+  async #hold(held: Held, announce: (held: Held) => void, variables: Variables): Promise<Exit> {
     const { path, subject, command } = this.#options
     using lease = new Lease(this.#zk, held)
-    let exitCode: number | undefined
+    let exit: Exit | undefined
     if (lease.problem === undefined) {
       announce(held)
-      this.#outcome = 'failed'
-      exitCode = await (command.length === 0
+      exit = await (command.length === 0
         ? Promise.race([this.#interruption.promise.then(() => 0), lease.ending])
-        : this.#runCommand(held, lease))
+        : this.#runCommand(held, lease, variables))
     }
-    if (exitCode !== undefined && lease.problem === undefined) return exitCode
+    if (exit !== undefined && lease.problem === undefined) return exit
     throw new ScriptError('LOCK_LOST', `Lost the ${subject} at ${path}: ${lease.problem}.`)
   }
 
   /** @returns undefined if the lease has ended first */
-  async #runCommand(held: Held, lease: Lease): Promise<number | undefined> {
-    using job = new Job(this.#options.command, {
+  async #runCommand(held: Held, lease: Lease, variables: Variables): Promise<Exit | undefined> {
+    const { command, timeLimitMs } = this.#options
+    const startMs = performance.now()
+    this.#end = { outcome: 'failed', reason: 'not started' }
+    using job = new Job(command, {
+      ...variables,
       QUORATE_FENCING_TOKEN: String(held.token),
       QUORATE_LOCK_NODE: held.path,
     })
     this.#job = job
-    const exitCode = await Promise.race([job.exited, lease.ending])
-    if (lease.problem === undefined && this.#signal === undefined && !job.wasKilled) return exitCode
-    // An interrupted shell exits before its children do. They must not run beside the next holder.
+    using _ = { [Symbol.dispose]: () => void (this.#job = undefined) }
+    const overdue = Promise.withResolvers<'timed out'>()
+    using _timer =
+      timeLimitMs === undefined ? undefined : setTimeout(overdue.resolve, timeLimitMs, 'timed out')
+    const exit = await Promise.race([job.exited, lease.ending, overdue.promise])
+    const isInterrupted = exit === 'timed out' || this.#signal !== undefined || job.wasKilled
+    const mayBeRunning =
+      (isInterrupted || lease.problem !== undefined) && !(await this.#stop(job, lease))
+    const reason = reasonOf(lease.problem === undefined ? exit : undefined)
+    const outcome = reason === undefined ? 'succeeded' : 'failed'
+    this.#end = { outcome, reason, mayBeRunning, durationMs: performance.now() - startMs }
+    return exit
+  }
+
+  /**
+   * An interrupted shell exits before its children do. They must not run beside the next holder.
+   * @returns whether all have stopped
+   */
+  async #stop(job: Job, lease: Lease): Promise<boolean> {
     const endMs = performance.now() + leftoverGraceMs
     const survivors = await job.stop(() => Math.min(lease.killInMs, endMs - performance.now()))
     if (survivors.length > 0)
       this.#messages.warn(`Cannot stop these processes of the command: ${survivors.join(', ')}.`)
-    return exitCode
+    return survivors.length === 0
   }
+}
+
+/** @param exit undefined after a lost lock */
+function reasonOf(exit: Exit | undefined): string | undefined {
+  if (typeof exit !== 'number') return exit ?? 'lock lost'
+  return exit === 0 ? undefined : `exit code ${exit}`
 }
 
 /** A denial ends the command: a client without access can leave the queue only by closing its session. */

@@ -10,10 +10,10 @@ import { once } from 'node:events'
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { randomUuid } from '@quorate/client/nodes/create-calls'
-import { ScriptError } from '../script-error.ts'
 import { Guard } from './guard.ts'
 import { inheritance } from './inheritance.ts'
 import { environmentOf, hasTerminal, type ProcessEntry, processTable } from './process-table.ts'
+import { startError } from './program-check.ts'
 
 const pollMs = 50
 /** A process of another user, or one that waits for a disk, may survive SIGKILL. */
@@ -137,14 +137,4 @@ function sendSignal(pid: number, signal: NodeJS.Signals): void {
   } catch {
     // The process has exited, or belongs to another user. `stop` reports the latter.
   }
-}
-
-function startError(program: string, cause: unknown): ScriptError {
-  const { code } = cause as NodeJS.ErrnoException
-  if (code === 'ENOENT') {
-    const message = `The command "${program}" was not found. For shell syntax, use: -- sh -c '...'`
-    return new ScriptError('COMMAND_NOT_FOUND', message, { cause })
-  }
-  const message = `Cannot execute "${program}". Check that it is a file with the execute permission.`
-  return new ScriptError('COMMAND_NOT_EXECUTABLE', message, { cause })
 }

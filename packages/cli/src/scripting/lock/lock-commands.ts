@@ -2,6 +2,7 @@
 import { hostname } from 'node:os'
 import { printableJson, printableText } from '@quorate/log/tools/printable-text'
 import { type Contender, Mutex } from '@quorate/recipes'
+import { everyMsMax } from '@quorate/recipes/firing/firing-claims'
 import type { Command } from '../../arguments/command.ts'
 import { duration } from '../../arguments/duration.ts'
 import { defineSyntax, type Given, type Values } from '../../arguments/syntax.ts'
@@ -21,7 +22,8 @@ import { exitCodesWith, ScriptError } from '../script-error.ts'
 import { Holder, type HolderOptions } from './holder.ts'
 import { controlSignals, onSignals } from './job-signals.ts'
 import { checkFiringsAcl, checkLockAcl, isMoreOpen } from './lock-path.ts'
-import { firingKey } from './once.ts'
+import { firingKey, retryCount, type Schedule } from './once.ts'
+import { checkProgram } from './program-check.ts'
 
 interface HoldArguments extends ScriptArguments, HolderOptions {
   readonly sessionTimeoutMs: number
@@ -33,6 +35,11 @@ const holdOptions = {
     value: 'DURATION',
     read: duration({ minMs: 0 }),
     help: 'give up after this long, such as 30s, or at once with 0 (default: no limit)',
+  },
+  'time-limit': {
+    value: 'DURATION',
+    read: duration(),
+    help: 'stop COMMAND and its children after this long (default: no limit)',
   },
   'session-timeout': {
     value: 'DURATION',
@@ -54,12 +61,17 @@ function holdArgumentsOf(
   values: Values<typeof holdOptions>,
   operands: readonly string[],
   given: Given,
-): Omit<HoldArguments, 'subject' | 'id' | 'command'> {
+  command: readonly string[],
+): Omit<HoldArguments, 'subject' | 'id'> {
+  if (values['time-limit'] !== undefined && command.length === 0)
+    throw new Error('--time-limit needs a command after --')
   checkLockAcl(aclOf(values))
   return {
     ...scriptArgumentsOf(values, operands, given),
+    command,
     layout: values.layout,
     waitMs: values.wait,
+    timeLimitMs: values['time-limit'],
     sessionTimeoutMs: values['session-timeout'],
     isSessionTimeoutGiven: given.has('session-timeout'),
   }
@@ -83,32 +95,42 @@ this prints the token and holds the lock until it is interrupted.`,
     operandsMax: Infinity,
     options: {
       id: { value: 'NAME', help: 'the name that others see for this holder (default: HOST:PID)' },
+      every: {
+        value: 'DURATION',
+        read: duration({ maxMs: everyMsMax }),
+        help: "the period of a schedule that several machines share, such as 1d: run COMMAND only if it is due by the servers' clock, and otherwise exit with 0",
+      },
       once: {
         value: 'KEY',
         read: firingKey,
         help: 'run COMMAND only if nobody has claimed KEY at PATH before, and otherwise exit with 0; keys must increase with time, as dates do',
+      },
+      retries: {
+        value: 'COUNT',
+        read: retryCount,
+        help: 'with --every or --once, start a failed COMMAND again up to COUNT times; after that, later calls for the firing exit with 1',
       },
       ...holdOptions,
     },
     examples: [
       '/locks/migrate -- ./migrate.sh',
       '/locks/report --wait 0 -- make report',
-      '/jobs/report --once "$(date -u +%F)" -- make report',
+      '/jobs/report --every 1d -- make report',
     ],
     exitCodes: holdExitCodes,
     normalize: withCommandChecked,
     parse(values, operands, { given, trailing }): HoldArguments {
       const own = ownOperands(operands, trailing, 1)
-      if (values.once !== undefined) {
-        if (trailing.length === 0) throw new Error('--once needs a command after --')
+      const schedule = scheduleOf(values)
+      if (schedule !== undefined) {
+        if (trailing.length === 0) throw new Error('--every and --once need a command after --')
         checkFiringsAcl(aclOf(values))
       }
       return {
-        ...holdArgumentsOf(values, own, given),
+        ...holdArgumentsOf(values, own, given, trailing),
         subject: 'lock',
         id: values.id ?? defaultId,
-        command: trailing,
-        onceKey: values.once,
+        schedule,
       }
     },
   }),
@@ -141,16 +163,30 @@ NAME and leads until it is interrupted.`,
       if ((leader || observe) && (operands.length > 1 || wait !== undefined))
         throw new Error('--leader and --observe take no name, command or --wait')
       return {
-        ...holdArgumentsOf(values, own, given),
+        ...holdArgumentsOf(values, own, given, trailing),
         work: leader ? printLeader : observe ? observeLeader : hold,
         subject: 'leadership' as const,
         id: own[1] ?? defaultId,
-        command: trailing,
       }
     },
   }),
   (options, messages, output) => options.work(options, messages, output),
 )
+
+/** @throws Error if the options do not fit together */
+function scheduleOf(values: {
+  readonly every: number | undefined
+  readonly once: string | undefined
+  readonly retries: number | undefined
+}): Schedule | undefined {
+  const { every: everyMs, once: key, retries } = values
+  if (everyMs !== undefined && key !== undefined)
+    throw new Error('Use only one of --every and --once')
+  if (everyMs !== undefined) return { wanted: { everyMs }, retries }
+  if (key !== undefined) return { wanted: { key }, retries }
+  if (retries !== undefined) throw new Error('--retries needs --every or --once')
+  return undefined
+}
 
 /** The operands before `--`. @throws Error if there are too many */
 function ownOperands(
@@ -177,6 +213,7 @@ async function hold(
   output: TextOutput,
 ): Promise<number> {
   const { path, id, subject, command, isJson, defaultAcl } = options
+  if (options.schedule !== undefined) checkProgram(command[0]!)
   // A reload must not end a standby that is still connecting.
   using _ = onSignals(controlSignals(), () => {})
   const work = async (zk: Client): Promise<number> => {

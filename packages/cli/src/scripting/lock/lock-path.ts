@@ -13,7 +13,9 @@ export function checkLockAcl(acl: readonly Acl[] | undefined): void {
 /** @throws Error if nobody could claim a firing in a node with this ACL */
 export function checkFiringsAcl(acl: readonly Acl[] | undefined): void {
   if (acl === undefined || (permsOf(acl) & Perms.write) !== 0) return
-  throw new Error('--once writes to PATH/firings, so --acl must grant w, as in auth::cdrwa')
+  throw new Error(
+    '--every and --once write to PATH/firings, so --acl must grant w, as in auth::cdrwa',
+  )
 }
 
 /** Whether the path exists and, unlike `wanted`, lets everyone add or delete contenders. */

@@ -1,9 +1,12 @@
 /** `lock` and `elect` in this process. `interop/client/scripts.test.ts` covers signals, descriptors and kazoo. */
 import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { ZooKeeperError } from '@quorate/client'
 import { Mutex, oncePerFiring } from '@quorate/recipes'
 import { startServer } from '@quorate/testkit'
+import { scratchDirectory } from '../../../../../harness/scratch.ts'
 import { until } from '../../../../../harness/wait.ts'
 import { quorate } from '../../../src/commands.ts'
 import { runTool, type ToolRun } from '../../tool-run.ts'
@@ -88,10 +91,11 @@ describe('lock --once', { timeout: 60_000 }, () => {
       runs.map(({ code }) => code).toSorted((a, b) => a - b),
       [0, 0, 1],
     )
-    assert.deepEqual(await lastOf('/once'), { key: '1', id: 'me', outcome: 'failed' })
-    assert.deepEqual(await run('lock /once --once 1 -- false'), silent)
+    const { key, id, outcome, reason } = (await lastOf('/once'))!
+    assert.deepEqual([key, id, outcome, reason], ['1', 'me', 'failed', 'exit code 1'])
     assert.deepEqual(await run('lock /once --once 2 -- true'), silent)
     assert.equal((await lastOf('/once'))?.outcome, 'succeeded')
+    assert.deepEqual(await run('lock /once --once 2 -- false'), silent)
   })
 
   it('waits for an earlier run, or skips the firing with --wait 0', async () => {
@@ -99,7 +103,7 @@ describe('lock --once', { timeout: 60_000 }, () => {
     assert.equal((await run('lock /long --once 1 --wait 0 -- true')).code, 124)
     assert.equal((await lastOf('/long'))?.outcome, 'skipped')
     const waiter = run('lock /long --once 2 -- false')
-    await until(async () => (await zk.children('/long')).length === 3)
+    await until(async () => (await zk.children('/long')).length === 4)
     assert.deepEqual(await run('lock /long --once 2 -- false'), silent)
     await held.release()
     assert.equal((await waiter).code, 1)
@@ -112,9 +116,96 @@ describe('lock --once', { timeout: 60_000 }, () => {
     assert.match(notices.join(), /may have run already.*FIRING_TOO_OLD/)
   })
 
+  it("fails for a key that leaps ahead of the servers' clock", async () => {
+    await run(`lock /ahead --once ${new Date().toISOString()} -- true`)
+    const { code, notices } = await run('lock /ahead --once 2199-01-01 -- true')
+    assert.equal(code, 1)
+    assert.match(notices.join(), /Check the clock.*FIRING_IN_FUTURE/)
+  })
+
   it('refuses an empty key or a missing command, and claims nothing', async () => {
     assert.equal((await run('lock /unused --once= -- true')).code, 2)
     assert.equal((await run('lock /unused --once 1')).code, 2)
     assert.equal(await zk.exists('/unused'), null)
+  })
+})
+
+const directory = scratchDirectory('lock')
+
+function script(name: string, text: string, mode = 0o755): string {
+  const file = join(directory, name)
+  writeFileSync(file, text, { mode })
+  return file
+}
+
+describe('lock --every', { timeout: 60_000 }, () => {
+  it('runs the command for one of the callers in a period', async () => {
+    const file = script('count', '#!/bin/sh\necho "$QUORATE_FIRING" >> "$0.log"\n')
+    const runs = await Promise.all([1, 2, 3].map(() => run(`lock /daily --every 1d -- ${file}`)))
+    for (const result of runs) assert.deepEqual(result, { code: 0, output: '', notices: [] })
+    assert.equal(readFileSync(`${file}.log`, 'utf8'), `${(await lastOf('/daily'))?.key}\n`)
+  })
+
+  it('gives --acl to both of its nodes', async () => {
+    assert.equal((await run('lock /own --every 31d --acl ip:127.0.0.1:cdrw -- true')).code, 0)
+    for (const name of ['clock', 'firings'])
+      assert.equal((await zk.getAcl(`/own/${name}`)).acl[0].id.scheme, 'ip')
+  })
+
+  it('claims nothing on a machine that cannot start the command', async () => {
+    for (const [program, code] of [
+      ['no-such-program', 127],
+      [join(directory, 'missing'), 127],
+      [script('python', '#!/no/such/python\n'), 127],
+      [script('env', '#!/usr/bin/env no-such-program\n'), 127],
+      [script('windows', '#!/bin/sh\r\ntrue\r\n'), 127],
+      [script('text', 'true\n', 0o644), 126],
+      [directory, 126],
+    ] as const)
+      assert.equal((await run(`lock /lacking --every 1d -- ${program}`)).code, code, program)
+    assert.equal(await zk.exists('/lacking'), null)
+  })
+
+  it('starts scripts with any usual first line', async () => {
+    const lines = ['#! /bin/sh -e', '#!/usr/bin/env sh', '#!/usr/bin/env -S sh -e', '# none']
+    for (const [at, line] of lines.entries()) {
+      const file = script(`usual-${at}`, `${line}\nexit 7\n`)
+      assert.equal((await run(`lock /usual-${at} --every 1d -- ${file}`)).code, 7, line)
+    }
+  })
+
+  it('says that the firing has failed, and fails too with --retries', async () => {
+    await run('lock /failed --every 1d --id db-1 -- false')
+    const { code, notices } = await run('lock /failed --every 1d -- true')
+    assert.equal(code, 0)
+    assert.match(notices.join(), /has failed on "db-1" \(exit code 1\).*--retries/)
+    const strict = await run('lock /failed --every 1d --retries 0 -- true')
+    assert.equal(strict.code, 1)
+    assert.match(strict.notices.join(), /FIRING_FAILED/)
+    assert.equal((await run('lock /failed --every 1d --retries 1 -- true')).code, 0)
+    assert.equal((await lastOf('/failed'))?.outcome, 'succeeded')
+  })
+
+  it('stops a command at --time-limit, and retries it', async () => {
+    const file = script('hang', '#!/bin/sh\nsleep 600\n')
+    const { code, notices } = await run(
+      `lock /hung --every 1d --time-limit 50ms --retries 1 -- ${file}`,
+    )
+    assert.equal(code, 124)
+    assert.match(notices.join(), /Attempt 1 has failed \(timed out\).*COMMAND_TIMEOUT/)
+    const { outcome, reason, attempts } = (await lastOf('/hung'))!
+    assert.deepEqual([outcome, reason, attempts], ['failed', 'timed out', 2])
+  })
+
+  it('refuses options that do not fit together', async () => {
+    for (const options of [
+      '--every 1d',
+      '--every 1 -- true',
+      '--every 1d --once 1 -- true',
+      '--every 1d --retries 101 -- true',
+      '--retries 1 -- true',
+      '--time-limit 1s',
+    ])
+      assert.equal((await run(`lock /unused ${options}`)).code, 2, options)
   })
 })
