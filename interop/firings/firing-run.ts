@@ -45,13 +45,14 @@ export async function runFirings(kind: KindName, seconds: number): Promise<Map<s
   }
   const lastKey = Math.floor(Date.now() / 1_000) - 2
   for (const replica of replicas) await terminate(replica)
-  assert.deepEqual(await zk.subtree('/jobs'), [
-    '/jobs',
-    '/jobs/every-second',
-    '/jobs/every-second/firings',
-  ])
+  for (const job of ['/jobs/every-second', '/jobs/by-period'])
+    assert.deepEqual((await zk.children(job)).toSorted(), ['clock', 'firings'])
   const output = everyLife.map((replica) => replica.output).join('')
-  return new Map([['rounds of faults', roundCount], ...judge(output, firstKey, lastKey)])
+  return new Map([
+    ['rounds of faults', roundCount],
+    ...judge(output, firstKey, lastKey),
+    ['firings by period', judgeRate(output, lastKey * 1_000)],
+  ])
 }
 
 async function expire(replica: ChildProgram, witness: ZooKeeper): Promise<void> {
@@ -64,6 +65,24 @@ async function expire(replica: ChildProgram, witness: ZooKeeper): Promise<void> 
 async function terminate(replica: ChildProgram): Promise<void> {
   replica.signal('SIGTERM')
   assert.equal((await replica.exited).code, 0, replica.logTail())
+}
+
+/**
+ * The key of a firing by period starts with the servers' time.
+ * @param faultsEndMs the job must have run after this time
+ * @returns the number of firings
+ */
+function judgeRate(output: string, faultsEndMs: number): number {
+  const keys = [...output.matchAll(/^period (.+)$/gm)].map(([, key]) => key!).toSorted()
+  assert.equal(new Set(keys).size, keys.length, 'firings ran twice')
+  let dueMs = 0
+  for (const key of keys) {
+    const timeMs = Date.parse(key.split('_')[0]!)
+    assert.ok(timeMs >= dueMs - 500, `${key} ran ${dueMs - timeMs} ms early`)
+    dueMs = Math.max(dueMs, timeMs) + 1_000
+  }
+  assert.ok(dueMs > faultsEndMs - calmMs, 'the job has stopped')
+  return keys.length
 }
 
 /** A firing may be lost only if a replica was paused with its claim in flight, and has said that the outcome is unknown. */

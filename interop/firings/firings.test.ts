@@ -9,5 +9,6 @@ for (const kind of ['quorate', 'apache'] as const)
     async () => {
       const counts = await runFirings(kind, 1)
       assert.ok(counts.get('firings that ran')! >= 15)
+      assert.ok(counts.get('firings by period')! >= 10)
     },
   )

@@ -1,4 +1,4 @@
-/** One replica of a service with a job that fires every second. It prints one line for each event: the key, and what has happened. */
+/** One replica of a service with two jobs that fire every second, one by key and one by period. It prints one line for each event. */
 import { ZooKeeper, type ZooKeeperError } from '@quorate/client'
 import { oncePerFiring } from '@quorate/recipes'
 
@@ -7,7 +7,7 @@ const nowMs = (): number => Date.now() + Number(skewMs)
 
 const zk = new ZooKeeper(servers!, { timeout: Number(sessionTimeoutMs), onExpired: 'renew' })
 const job = oncePerFiring(zk, '/jobs/every-second')
-const running = new Set<Promise<void>>()
+const periodic = oncePerFiring(zk, '/jobs/by-period', { everyMs: 1_000 })
 let timer: NodeJS.Timeout
 
 async function fire(key: number): Promise<void> {
@@ -19,13 +19,21 @@ async function fire(key: number): Promise<void> {
   }
 }
 
+async function fireByPeriod(): Promise<void> {
+  try {
+    await periodic.run(({ key }) => console.log(`period ${key}`))
+  } catch (error) {
+    console.log(`no period ${(error as ZooKeeperError).code}`)
+  }
+}
+
 /** As with cron, the firings that pass while the process is paused are not made up for. */
 function scheduleAfter(last: number): void {
   const key = Math.max(last + 1, Math.ceil(nowMs() / 1_000))
   timer = setTimeout(
     () => {
-      const firing = fire(key).finally(() => running.delete(firing))
-      running.add(firing)
+      void fire(key)
+      void fireByPeriod()
       scheduleAfter(key)
     },
     Math.max(0, key * 1_000 - nowMs()),
@@ -34,7 +42,7 @@ function scheduleAfter(last: number): void {
 
 async function stop(): Promise<void> {
   clearTimeout(timer)
-  await Promise.all(running)
+  await Promise.all([job.close(), periodic.close()])
   await zk.close()
 }
 

@@ -1,9 +1,11 @@
-/** The manual's programs for node-cron and NestJS, as three replicas that fire every second. */
+/** The manual's programs for node-cron and NestJS, as three replicas that fire every second, and its crontab line. */
 import assert from 'node:assert/strict'
 import { before, describe, it } from 'node:test'
+import { ZooKeeper } from '@quorate/client'
+import { oncePerFiring } from '@quorate/recipes'
 import { transformSync } from 'esbuild'
 import { impatient, installOnce } from '../../harness/cached-install.ts'
-import { startQuorate } from '../../harness/quorate-server.ts'
+import { quorate, startQuorate } from '../../harness/quorate-server.ts'
 import { until } from '../../harness/wait.ts'
 import { documented, serviceOf } from './documented-program.ts'
 
@@ -32,26 +34,35 @@ app.enableShutdownHooks()
 
 let modules: string
 
+/** Longer than the 5 s for which node-cron's `shutdown` waits. */
+const jobMs = 6_000
+
+/** Each job is still running when its replica is stopped. */
 function everySecond(program: string): string {
-  return program.replaceAll("'0 * * * * *'", "'* * * * * *'").replaceAll('60_000', '1_000')
+  const job = 'console.log(`report ${key}`)'
+  assert.ok(program.includes(job))
+  return program
+    .replace("'0 * * * * *'", "'* * * * * *'")
+    .replace('60_000', '1_000')
+    .replace(job, `(${job}, new Promise((resolve) => setTimeout(resolve, ${jobMs})))`)
 }
 
-/** Fails unless each job runs for several firings after all replicas are up, and none runs twice. */
-async function checkReplicas(program: string, jobs: readonly string[]): Promise<void> {
+/** Fails unless the job runs for several firings after all replicas are up, each once and to its end. */
+async function checkReplicas(program: string, address: string): Promise<void> {
   const start = serviceOf(`${program}\nconsole.log('started')`, modules)
   await using stack = new AsyncDisposableStack()
   const replicas = (await Promise.all([start(), start(), start()])).map((one) => stack.use(one))
   for (const replica of replicas) await replica.awaitOutput(/started/)
-  const runsOf = (job: string): string[] =>
-    replicas.flatMap(({ output }) => output.match(new RegExp(`^${job} .+$`, 'gm')) ?? [])
-  for (const job of jobs) {
-    const wanted = runsOf(job).length + firingCount
-    await until(() => runsOf(job).length >= wanted)
-  }
+  const runs = (): string[] => replicas.flatMap(({ output }) => output.match(/^report .+$/gm) ?? [])
+  const wanted = runs().length + firingCount
+  await until(() => runs().length >= wanted)
   for (const replica of replicas) replica.signal('SIGTERM')
   for (const replica of replicas) await replica.exited
-  for (const job of jobs) assert.equal(new Set(runsOf(job)).size, runsOf(job).length)
+  assert.equal(new Set(runs()).size, runs().length)
   for (const replica of replicas) assert.doesNotMatch(replica.errors, /ZooKeeper|Error/)
+  await using zk = new ZooKeeper(address)
+  const firings = await oncePerFiring(zk, '/jobs/report').recent()
+  assert.deepEqual([...new Set(firings.map(({ outcome }) => outcome))], ['succeeded'])
 }
 
 describe('each firing runs in one replica', { timeout: 400_000 }, () => {
@@ -64,10 +75,10 @@ describe('each firing runs in one replica', { timeout: 400_000 }, () => {
     })
   })
 
-  it('with node-cron, through run and through its hook', async () => {
+  it('with node-cron', async () => {
     await using server = await startQuorate()
     const program = documented(page, 'js', 'node-cron', server.address)
-    await checkReplicas(everySecond(program), ['report', 'cleanup'])
+    await checkReplicas(everySecond(program), server.address)
   })
 
   it('with @nestjs/schedule', async () => {
@@ -77,6 +88,17 @@ describe('each firing runs in one replica', { timeout: 400_000 }, () => {
       loader: 'ts',
       tsconfigRaw: { compilerOptions: { experimentalDecorators: true } },
     })
-    await checkReplicas(code, ['report'])
+    await checkReplicas(code, server.address)
   })
+})
+
+it("the manual's crontab line runs its command on one of three machines", async () => {
+  await using server = await startQuorate()
+  const line = documented('docs/guides/scripts.md', 'text', '0 3 * * *', server.address)
+  const args = line.trim().replace('./report', 'echo sent').split(' ').slice(6)
+  const results = await Promise.all([1, 2, 3].map(() => quorate.run(args, { timeoutMs: 60_000 })))
+  assert.deepEqual(
+    results.map(({ status, output, errors }) => `${status} ${output}${errors}`).toSorted(),
+    ['0 ', '0 ', '0 sent\n'],
+  )
 })
