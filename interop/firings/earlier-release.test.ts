@@ -27,7 +27,7 @@ it('release 0.9.0 shares the firings of a job', { timeout: 300_000 }, async () =
   assert.equal(await runs(quorate, '--every', '1d'), false)
 
   // A day passes.
-  const record = JSON.parse(String(await zk.get('/job/firings')))
+  const record = JSON.parse(await zk.get('/job/firings'))
   record.firings.at(-1).startedAtMs = Date.now() - 86_400_000
   await zk.set('/job/firings', JSON.stringify(record))
   assert.equal(await runs(quorate, '--every', '1d'), true)

@@ -46,7 +46,7 @@ export async function runFirings(kind: KindName, seconds: number): Promise<Map<s
   const lastKey = Math.floor(Date.now() / 1_000) - 2
   for (const replica of replicas) await terminate(replica)
   for (const job of ['/jobs/every-second', '/jobs/by-period'])
-    assert.deepEqual((await zk.children(job)).toSorted(), ['clock', 'firings'])
+    assert.deepEqual((await zk.children(job)).toSorted(), ['firings', 'firings-clock'])
   const output = everyLife.map((replica) => replica.output).join('')
   return new Map([
     ['rounds of faults', roundCount],

@@ -4,7 +4,7 @@
  * 1. Every write of the record is conditional on the version that it was derived from.
  * 2. After a failed attempt, the node is read again, and the change is decided again. A `sync` or a write precedes that read, so it shows
  *    whether a write whose reply was lost has been applied.
- * 3. Each attempt reads the clock again. The time is the mtime of an empty write to the node `clock`, sent together with the read.
+ * 3. Each attempt reads the clock again. The time is the mtime of an empty write to a second node, sent together with the read.
  */
 import type { Stat } from '@quorate/client/core'
 import { childPath } from '@quorate/client/nodes/subtree'
@@ -31,6 +31,10 @@ interface StoredRecord {
 /** Writes a record that may hold a claim or an outcome. */
 type Write = (record: FiringRecord, version: number) => Promise<unknown>
 
+/** The children of a job's path. */
+export const recordName = 'firings'
+export const clockName = 'firings-clock'
+
 const noBytes = new Uint8Array(0)
 
 export class FiringNode {
@@ -40,8 +44,8 @@ export class FiringNode {
 
   constructor(zk: BytesClient, jobPath: string) {
     this.#zk = zk
-    this.#path = childPath(jobPath, 'firings')
-    this.#clockPath = childPath(jobPath, 'clock')
+    this.#path = childPath(jobPath, recordName)
+    this.#clockPath = childPath(jobPath, clockName)
   }
 
   /** @returns undefined if the node does not exist */

@@ -13,6 +13,7 @@ import { Limit } from '../foundation/limit.ts'
 import { codeOf, unless } from '../foundation/outcome.ts'
 import { type Contender, contendersOf } from '../lock/contenders.ts'
 import { lockKinds } from '../lock/lock-names.ts'
+import { clockName, recordName } from './firing-node.ts'
 import { type Firing, type FiringOutcome, parseFirings } from './firing-record.ts'
 
 /** A {@link Firing} in JSON form. What the record lacks is null. */
@@ -52,7 +53,6 @@ export interface SurveyLimits {
   readonly depthMax: number
 }
 
-const recordName = 'firings'
 /** A longer list of names may exceed the size of a reply. */
 const childrenMax = 10_000
 /** Enough to hide the latency, while the replies in flight stay near a megabyte. */
@@ -92,11 +92,11 @@ async function walk(
     if (stat.numChildren === 0) return
     const job = depth === 0 ? undefined : await readJob(zk, path, 1)
     if (job !== undefined) survey.jobs.push(job)
-    if (depth === depthMax || (job !== undefined && stat.numChildren === 1)) return
+    if (depth === depthMax) return
     if (stat.numChildren > childrenMax || queue.length === nodesMax) survey.isPartial = true
     else
       for (const name of (await zk.children(path)).toSorted()) {
-        if (job !== undefined && name === recordName) continue
+        if (job !== undefined && (name === recordName || name === clockName)) continue
         if (queue.length === nodesMax) survey.isPartial = true
         else queue.push({ path: childPath(path, name), depth: depth + 1 })
       }

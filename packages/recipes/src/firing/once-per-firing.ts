@@ -1,7 +1,7 @@
 /**
  * Runs each firing of a scheduled job in at most one process.
  *
- * Layout: the persistent nodes `firings` and `clock` below the path. With `noOverlap`, a mutex on the path.
+ * Layout: the persistent nodes `firings` and `firings-clock` below the path. With `noOverlap`, a mutex on the path.
  */
 import {
   type CallOptions,

@@ -25,7 +25,7 @@ describe('a failed firing', () => {
     await assert.rejects(oncePerFiring(zk, path, { id: 'web-1' }).run(1, fail), /secret/)
     assert.equal(await oncePerFiring(other, path).run(1, never), false)
     assert.match(warnings[0].message, /FiringFailed.*has failed on "web-1"/)
-    assert.doesNotMatch(String(await zk.get(`${path}/firings`)), /secret/)
+    assert.doesNotMatch(await zk.get(`${path}/firings`), /secret/)
   })
 
   it('is retried until it succeeds', async () => {

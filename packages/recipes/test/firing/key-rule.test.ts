@@ -29,7 +29,7 @@ function times(count: number, stepMs: number, firstMs = startMs): number[] {
 
 /** Fires with the keys that GNU date prints for a format. */
 async function fireAll(timesMs: readonly number[], format: string): Promise<string[]> {
-  const input = timesMs.map((it) => `@${it / 1_000}\n`).join('')
+  const input = timesMs.map((one) => `@${one / 1_000}\n`).join('')
   const options = { input, encoding: 'utf8', env: { ...process.env, LC_ALL: 'C' } } as const
   const keys = execFileSync('date', ['-u', '-f', '-', `+${format}`], options).split('\n')
   const results: string[] = []
@@ -45,7 +45,7 @@ describe('a daily job', () => {
   for (const format of ['%F', '%Y%m%d', '%Y/%m/%d', '%FT%TZ', '%F %H:%M', '%s', '%Y-%j', '%y%m%d'])
     it(`runs once a day without a warning with the key ${format}`, async () => {
       const results = await fireAll(
-        times(60, dayMs).flatMap((it) => [it, it]),
+        times(60, dayMs).flatMap((one) => [one, one]),
         format,
       )
       assert.deepEqual(
@@ -63,7 +63,7 @@ describe('a daily job', () => {
     it(`fails as soon as the key ${format} has come round`, async () => {
       const results = await fireAll(times(35, dayMs), format)
       assert.equal(
-        results.find((it) => it !== 'ran'),
+        results.find((one) => one !== 'ran'),
         'FiringKeyRepeated',
       )
       assert.ok(!results.includes('silent'))
@@ -156,8 +156,8 @@ describe('with a clock that is ahead', () => {
   }
 
   it('a record that release 0.9.0 has filled refuses only a firing that may have run', async () => {
-    const [forgotten, ...keys] = times(51, minuteMs, startMs + yearMs).map((it) =>
-      new Date(it).toISOString(),
+    const [forgotten, ...keys] = times(51, minuteMs, startMs + yearMs).map((one) =>
+      new Date(one).toISOString(),
     )
     await zk.create(`${path}/firings`, recordOf090(keys, forgotten), { createParents: true })
     assert.equal(await fire(startMs, new Date(startMs)), 'FiringTooOld')
@@ -165,7 +165,7 @@ describe('with a clock that is ahead', () => {
   })
 
   it('keys that are always ahead of the servers run once', async () => {
-    const keys = times(60, dayMs, startMs + yearMs).map((it) => new Date(it))
+    const keys = times(60, dayMs, startMs + yearMs).map((one) => new Date(one))
     for (const key of keys) assert.equal(await fire(startMs, key), 'ran')
     for (const key of keys) assert.notEqual(await fire(startMs, key), 'ran')
   })

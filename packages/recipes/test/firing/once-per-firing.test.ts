@@ -35,7 +35,7 @@ describe('a firing', () => {
     )
     assert.deepEqual(runs.toSorted(), ['1', '2', '3'])
     assert.equal(results.filter(Boolean).length, 3)
-    assert.deepEqual((await zk.children(path)).toSorted(), ['clock', 'firings'])
+    assert.deepEqual((await zk.children(path)).toSorted(), ['firings', 'firings-clock'])
   })
 
   it('does not run again after its job and its session have ended', async () => {
@@ -63,7 +63,7 @@ describe('a firing', () => {
     const set = client.set.bind(client)
     context.mock.method(client, 'set', async (...args: Parameters<typeof set>) => {
       const stat = await set(...args)
-      if (!args[0].endsWith('firings')) return stat
+      if (!args[0].endsWith('/firings')) return stat
       throw new ZooKeeperError('ConnectionLoss', { applied: 'unknown' })
     })
     const job = oncePerFiring(zk, path)
@@ -148,7 +148,7 @@ describe('with noOverlap', () => {
     })
     assert.equal(await first.run(2, never), false)
     assert.equal(await second.run(3, () => {}), true)
-    assert.deepEqual((await zk.children(path)).toSorted(), ['clock', 'firings'])
+    assert.deepEqual((await zk.children(path)).toSorted(), ['firings', 'firings-clock'])
   })
 
   it('a job may take longer than the deadline of its claim', async () => {

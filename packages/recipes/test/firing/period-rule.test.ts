@@ -31,7 +31,9 @@ describe('a daily job', () => {
     const offsets = fc.array(fc.integer({ min: -5, max: 5 }), { minLength: 1, maxLength: 3 })
     let jobCount = 0
     const property = fc.asyncProperty(fc.array(offsets, { maxLength: 8 }), async (days) => {
-      const hours = days.map((all, day) => all.map((it) => 24 * day + it).toSorted((a, b) => a - b))
+      const hours = days.map((all, day) =>
+        all.map((one) => 24 * day + one).toSorted((a, b) => a - b),
+      )
       const runs = await runsAt(hours.flat(), dayMs, `/job-${jobCount++}`)
       assert.deepEqual(
         runs,
@@ -43,7 +45,7 @@ describe('a daily job', () => {
 
   it('runs on days of 23 and 25 hours', async () => {
     const hours = [0, 24, 47, 71, 96, 120]
-    assert.deepEqual(await runsAt(hours.flatMap((it) => [it, it + 0.01])), hours)
+    assert.deepEqual(await runsAt(hours.flatMap((one) => [one, one + 0.01])), hours)
   })
 
   it('keeps its rate with five intervals of different phases', async () => {
@@ -107,7 +109,7 @@ describe('a claim by period', () => {
     const client = bytesClient(zk)
     const set = client.set.bind(client)
     context.mock.method(client, 'set', (...args: Parameters<typeof set>) => {
-      if (args[0].endsWith('firings')) setClock(startMs + 72 * hourMs)
+      if (args[0].endsWith('/firings')) setClock(startMs + 72 * hourMs)
       return set(...args)
     })
     setClock(startMs + 24 * hourMs)

@@ -27,9 +27,12 @@ export function useServersClock(): void {
   afterEach(() => mock.restoreAll())
 }
 
+function warn(warning: Error): void {
+  warnings.push(warning as RecipeError)
+}
+
 function collectWarnings(client: ZooKeeper): void {
   const bytes = bytesClient(client)
-  const warn = (warning: Error): void => void warnings.push(warning as RecipeError)
   Object.defineProperty(bytes, 'world', { value: { ...bytes.world, warn } })
 }
 

@@ -89,6 +89,8 @@ export class Holder {
         () => true,
         (error: ScriptError) => error.code === 'COMMAND_TIMEOUT',
       )
+      // The ID of its process may be given to another.
+      this.#job = undefined
       const end = this.#end
       await claim.record(attempt, end)
       const pauseMs = claim.retryPauseMs(attempt)
@@ -209,9 +211,8 @@ export class Holder {
       QUORATE_LOCK_NODE: held.path,
     })
     this.#job = job
-    using _ = { [Symbol.dispose]: () => void (this.#job = undefined) }
     const overdue = Promise.withResolvers<'timed out'>()
-    using _timer =
+    using _ =
       timeLimitMs === undefined ? undefined : setTimeout(overdue.resolve, timeLimitMs, 'timed out')
     const exit = await Promise.race([job.exited, lease.ending, overdue.promise])
     const isInterrupted = exit === 'timed out' || this.#signal !== undefined || job.wasKilled

@@ -148,7 +148,7 @@ describe('lock --every', { timeout: 60_000 }, () => {
 
   it('gives --acl to both of its nodes', async () => {
     assert.equal((await run('lock /own --every 31d --acl ip:127.0.0.1:cdrw -- true')).code, 0)
-    for (const name of ['clock', 'firings'])
+    for (const name of ['firings', 'firings-clock'])
       assert.equal((await zk.getAcl(`/own/${name}`)).acl[0].id.scheme, 'ip')
   })
 
