@@ -93,10 +93,12 @@ async function walk(
     const job = depth === 0 ? undefined : await readJob(zk, path, 1)
     if (job !== undefined) survey.jobs.push(job)
     if (depth === depthMax) return
-    if (stat.numChildren > childrenMax || queue.length === nodesMax) survey.isPartial = true
+    const ownNames = job === undefined ? [] : [recordName, clockName]
+    const isFull = queue.length === nodesMax && stat.numChildren > ownNames.length
+    if (stat.numChildren > childrenMax || isFull) survey.isPartial = true
     else
       for (const name of (await zk.children(path)).toSorted()) {
-        if (job !== undefined && (name === recordName || name === clockName)) continue
+        if (ownNames.includes(name)) continue
         if (queue.length === nodesMax) survey.isPartial = true
         else queue.push({ path: childPath(path, name), depth: depth + 1 })
       }
