@@ -169,7 +169,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/health': [monitoring, source('server', 'disk event-loop')],
   'interop/image': [startup, bundles, 'deploy/compose', 'deploy/image', 'deploy/systemd'],
   'interop/image-switch': [source('config'), 'deploy/image'],
-  'interop/firings': [source('client', 'session'), source('recipes', 'firing foundation')],
+  'interop/firings': [source('client', 'session'), source('recipes', 'firing foundation'), source('cli', 'scripting')],
   'interop/interchange': [files, source('cli', 'backup log restore snapshot')],
   'interop/judgement': source('simulator', 'checkers history'),
   'interop/kills': [recipes, source('replica', 'sessions')],

@@ -8,6 +8,7 @@ import { VoterChanges } from './autopilot/voter-changes.ts'
 import { AcknowledgedWrites } from './consensus/acknowledged-writes.ts'
 import { ApacheLearners } from './consensus/apache-learners.ts'
 import { AppliedOnce } from './consensus/applied-once.ts'
+import { PeriodicFirings } from './recipes/periodic-firings.ts'
 import { SingleFirings } from './recipes/single-firings.ts'
 import { BarrierPassages } from './recipes/barrier-passages.ts'
 import type { Checker } from './checker.ts'
@@ -54,6 +55,7 @@ import { SessionSuccession } from './recipes/session-succession.ts'
 import { SharedData } from './recipes/shared-data.ts'
 import { doubleBarrierRoot } from '../client/jobs/barrier-job.ts'
 import { firingPath } from '../client/jobs/firing-job.ts'
+import { periodicJob } from '../client/jobs/periodic-job.ts'
 import { configPath, firstSetting, settingText } from '../client/jobs/config-job.ts'
 import { memberRoot } from '../client/jobs/member-job.ts'
 import { partitionItems, partitionPath } from '../client/jobs/partition-job.ts'
@@ -160,5 +162,7 @@ export function recipeCheckers(committed: CommittedTree): readonly Checker[] {
     new ConfigVersions(committed, { path: configPath, first: settingText(firstSetting) }),
     new BarrierPassages(committed, { root: doubleBarrierRoot }),
     new SingleFirings(committed.chronicle, { path: firingPath }),
+    new SingleFirings(committed.chronicle, periodicJob),
+    new PeriodicFirings(committed.chronicle, periodicJob),
   ]
 }

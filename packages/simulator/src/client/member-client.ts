@@ -1,6 +1,6 @@
 /**
  * A process that uses all membership recipes on the real client library. It maintains nodes, joins a group and a party, registers a
- * service, sends heartbeats, shares items, a configuration and a value, waits at barriers and runs a scheduled job. Each of these is a
+ * service, sends heartbeats, shares items, a configuration and a value, waits at barriers and runs scheduled jobs. Each of these is a
  * separate job (`jobs/`). It reports the recipes' results to the checkers, and its socket is tapped like that of every real client.
  *
  * 1. After losing a session, some processes renew it on the same client object, and others create a new client.
@@ -22,6 +22,7 @@ import { keepPersistentNode, keepTtlNode } from './jobs/kept-node-job.ts'
 import type { JobParts, MemberJob } from './jobs/member-job.ts'
 import { PartitionJob } from './jobs/partition-job.ts'
 import { PartyJob } from './jobs/party-job.ts'
+import { firePeriodically } from './jobs/periodic-job.ts'
 import { SharedValueJob } from './jobs/shared-value-job.ts'
 
 /**
@@ -93,6 +94,7 @@ export class MemberClient extends JobProcess {
       new PartyJob(parts),
       new SharedValueJob(parts),
       new FiringJob(parts),
+      firePeriodically(parts),
     ]
   }
 

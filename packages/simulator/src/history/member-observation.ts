@@ -130,7 +130,9 @@ export interface Fired {
   readonly type: 'fired'
   readonly client: string
   readonly id: string
-  readonly key: string
+  readonly path: string
+  /** Undefined if a call by period has lost. */
+  readonly key: string | undefined
   readonly hasRun: boolean
 }
 

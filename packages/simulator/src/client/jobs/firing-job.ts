@@ -38,7 +38,7 @@ export class FiringJob implements MemberJob {
     this.#lastKey = Math.max(this.#lastKey + 1, Math.ceil(clockMs / periodMs))
     const key = String(this.#lastKey)
     await pause(Math.max(0, this.#lastKey * periodMs - clockMs))
-    const firing = { type: 'fired', client, id: this.#id, key } as const
+    const firing = { type: 'fired', client, id: this.#id, path: firingPath, key } as const
     const job = (): void => observe({ ...firing, hasRun: true })
     if (!(await this.#firings.run(key, job, { deadlineMs: waitMsMax })))
       observe({ ...firing, hasRun: false })

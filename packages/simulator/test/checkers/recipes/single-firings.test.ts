@@ -17,7 +17,7 @@ function claimed(zxid: number, id: string): Observation {
 }
 
 function fired(id: string, hasRun: boolean): Observation {
-  return { type: 'fired', client: id, id, key: '7', hasRun }
+  return { type: 'fired', client: id, id, path: '/job', key: '7', hasRun }
 }
 
 const byA = [...created, claimed(3, 'a')]

@@ -33,7 +33,7 @@ const firingMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'recipes/src/firing/firing-node.ts',
-        original: '{ version: found.version, ...limit.call }',
+        original: '{ version, ...limit.call }',
         replacement: 'limit.call',
       },
     ],
@@ -43,9 +43,20 @@ const firingMutants: readonly Mutant[] = [
     explanation: 'A process runs a firing although the claim in the record is not its own.',
     edits: [
       {
-        file: 'recipes/src/firing/once-per-firing.ts',
-        original: 'return firings.some((it) => it.claim === claim)',
-        replacement: 'return firings.some((it) => it.key === key)',
+        file: 'recipes/src/firing/firing-claims.ts',
+        original: 'const isWon = firing?.claim === claim',
+        replacement: 'const isWon = firing !== undefined',
+      },
+    ],
+  },
+  {
+    name: 'period-is-only-a-gap',
+    explanation: 'An early firing makes the next one due early too, so the job runs too often.',
+    edits: [
+      {
+        file: 'recipes/src/firing/period-rule.ts',
+        original: 'dueMs: Math.max(nowMs, dueMs) + everyMs',
+        replacement: 'dueMs: nowMs + everyMs',
       },
     ],
   },
