@@ -10,6 +10,7 @@ import { WriteBatch } from '@quorate/tree/stored/ports/write-batch'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { SmallDisk } from '../../harness/small-disk.ts'
+import { until } from '../../harness/wait.ts'
 import { WriteLoad } from '../../harness/write-load.ts'
 
 test(
@@ -39,6 +40,7 @@ test(
 
     disk.free()
     await server.program.awaitOutput(/DISK_HAS_ROOM/)
+    assert.doesNotMatch(server.log(), /STORE_SKIPPED/)
     for (const isKilled of [false, true]) {
       if (isKilled) await server.kill().then(() => server.restart())
       await using zk = new ZooKeeper(server.address)
@@ -69,3 +71,29 @@ for (const freeMb of [3, 5, 8])
       assert.equal(error?.code, 'ENOSPC')
     },
   )
+
+test('a store that has met a full disk is not taken for damaged', { timeout: 30_000 }, async () => {
+  const dataDir = scratchDirectory('small-store')
+  using disk = new SmallDisk(dataDir, 64)
+  const directory = new RocksDirectory({ dataDir, budgetBytes: 64 * 1_048_576 })
+  const store = directory.create()
+  await new Promise((resolve) => directory.replace(store, resolve))
+  disk.occupy(disk.freeMb - 1)
+  const batch = new WriteBatch()
+  batch.put(Buffer.from('key'), randomBytes(2_000_000))
+  assert.ok(await new Promise((resolve) => store.write(batch, { isDurable: true }, resolve)))
+  directory.close()
+
+  const refusals = new Set<unknown>()
+  await until(() => {
+    try {
+      return directory.open() !== undefined
+    } catch (error) {
+      if (refusals.size === 0) disk.free()
+      refusals.add((error as NodeJS.ErrnoException).code)
+      return false
+    }
+  })
+  directory.close()
+  assert.deepEqual([...refusals], ['ENOSPC'])
+})

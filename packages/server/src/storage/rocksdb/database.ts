@@ -41,6 +41,8 @@ const warningLevel = 2
 /** RocksDB reports system errors only as text. */
 const codeByText = [
   [/No space left on device|Max allowed space/, 'ENOSPC'],
+  // After a full disk, RocksDB looks for free space every five seconds, and refuses to resume until it has found some.
+  [/Recovery in progress/, 'ENOSPC'],
   [/Disk quota exceeded/, 'EDQUOT'],
   [/Too many open files/, 'EMFILE'],
   [/Permission denied/, 'EACCES'],
