@@ -387,6 +387,8 @@ export class ChangeJournal extends JournalQueries {
   #nextChunk(endsSegment = false): void {
     const sealed = this.#seal()
     const { to, lastZxid, lastMs } = sealed
+    // A replay has no ticks.
+    this.manager.measureDisk()
     if (endsSegment || this.#segmentBytes >= this.manager.segmentBytes) this.#startSegment()
     this.chunks.insert(this.#openChunk({ ...to, zxid: lastZxid }, lastMs))
     const { writableFiles, loans, segmentBytes } = this.manager

@@ -137,7 +137,7 @@ export class ChunkManager {
   measureDisk(): void {
     const { bytesMax, allowedBytes } = this.#parts.settings
     if (allowedBytes === undefined || this.files === undefined) return
-    this.#bytesMax = Math.min(bytesMax, Math.max(allowedBytes(), limitedBytesMin))
+    this.#bytesMax = Math.min(bytesMax, Math.max(allowedBytes(this.files.bytes), limitedBytesMin))
     if (this.#bytesMax === bytesMax) this.#isSpaceReported = false
   }
 

@@ -20,8 +20,8 @@ export interface JournalSettings {
   readonly heavyBytesPerSecond: number
   /** Shows the same files as the replica's disk. Its fsyncs should not block. Default: the replica's disk. */
   readonly disk?: Disk | undefined
-  /** A lower limit than `bytesMax` while disk space is short. It is called at each tick. Default: none. */
-  readonly allowedBytes?: (() => number) | undefined
+  /** A lower limit than `bytesMax` while disk space is short. It is called with the present size, at each tick and chunk. Default: none. */
+  readonly allowedBytes?: ((bytes: number) => number) | undefined
   /** Default: whether the error's code is ENOSPC. */
   readonly isDiskFull?: ((error: Error) => boolean) | undefined
 }

@@ -17,6 +17,7 @@ import { FileCheck } from './file-check/file-check.ts'
 import { LogMarkerWriter } from './log-marker.ts'
 import { withLogAdvice } from './misplaced-log.ts'
 import { SnapshotManager } from './snapshot-manager.ts'
+import { LoadAllowance } from './space/load-allowance.ts'
 import { SpaceManager } from './space/space-manager.ts'
 import { type TreeStores, treeStoresOf } from './tree-stores.ts'
 import { keepCheckpoint } from './undo/kept-files.ts'
@@ -88,6 +89,7 @@ export class ReplicaFiles {
     }
     this.stores =
       parts.isDiskless === true ? undefined : treeStoresOf(config, machine, this.disk, keep)
+    const loading = new LoadAllowance(() => machine.freeBytes(config.dataDir))
     this.storage = {
       ...storageOf(config, this.disk, {
         digestMismatched: (mismatch) => reports.digestMismatched(mismatch),
@@ -102,7 +104,7 @@ export class ReplicaFiles {
         parts.spaceSums === undefined ? machine.findLostFiles(this.disk, config) : undefined,
       journal: {
         ...config.history,
-        allowedBytes: () => space.manager?.historyBytesMax ?? Infinity,
+        allowedBytes: (bytes) => space.manager?.historyBytesMax ?? loading.historyBytesMax(bytes),
         isDiskFull,
       },
     }

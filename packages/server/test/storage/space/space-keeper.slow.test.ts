@@ -1,7 +1,7 @@
 /** Servers on real files, whose volumes are directories with a nominal size. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { globSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import fs from 'node:fs/promises'
 import { test, type TestContext } from 'node:test'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
@@ -112,6 +112,27 @@ for (const lines of [
     }
     await server.stop()
     assert.ok((await (await start(t, lines, volume)).client.get('/state')) === value + 399)
+  })
+
+for (const [freeMb, outcome] of [
+  [16, 'leaves most of the free space'],
+  [10_000, 'records all changes'],
+] as const)
+  test(`with ${freeMb} MiB free, a replay ${outcome}`, limits, async (t) => {
+    const volume = new Volume()
+    const first = await start(t, '', volume)
+    await first.client.create('/state')
+    for (let count = 0; count < 160; count++) await first.client.setData('/state', value + count)
+    await first.server.stop()
+    for (const path of volume.files('changes/*')) rmSync(path)
+    volume.leave(freeMb)
+
+    const { server, client } = await start(t, '', volume)
+    assert.ok((await client.get('/state')) === value + 159)
+    const sizes = volume.files('changes/*').map((it) => statSync(it, { throwIfNoEntry: false }))
+    const historyMb = sizes.reduce((sum, it) => sum + (it?.size ?? 0), 0) / mebibyte
+    assert.ok(freeMb === 16 ? historyMb < 8 : historyMb > 39, `${historyMb} MiB`)
+    await server.stop()
   })
 
 test('retention gives way to another program, and the server says so', limits, async (t) => {
