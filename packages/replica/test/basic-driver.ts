@@ -8,6 +8,7 @@ export abstract class BasicDriver implements Partial<ServerDriver> {
   readonly ledgerObserver = undefined
   readonly alignedDelayMs = undefined
   readonly isShortOfSpace = false
+  readonly logRoomBytes: number = Infinity
 
   abstract after(delayMs: number, run: () => void): Appointment
 

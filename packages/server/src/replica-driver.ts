@@ -41,7 +41,7 @@ export interface ReplicaDriverOptions {
   readonly eventEnded?: () => void
   readonly writeSnapshot: (image: SnapshotImage, ended: () => void) => void
   readonly abortSnapshot: () => void
-  readonly space?: { readonly isShort: boolean }
+  readonly space?: { readonly isShort: boolean; readonly gate: { readonly roomBytes: number } }
   /** Absent for a data group, which has no client port. */
   readonly answerWord?: ClientPortHandler<ClientConnection>['answer']
   /** The replica cannot continue. Called at most once. */
@@ -80,6 +80,10 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
 
   get isServing(): boolean {
     return !this.#isOver && this.replica.isServing
+  }
+
+  get logRoomBytes(): number {
+    return this.#options.space?.gate.roomBytes ?? Infinity
   }
 
   get isShortOfSpace(): boolean {

@@ -80,8 +80,11 @@ export interface LogStore {
   append(proposal: Proposal): void
   /** Makes everything appended so far durable. One call is in flight at a time. */
   sync(done: () => void): void
-  /** Applies a logged transaction to the state while this server serves no clients. */
-  apply(proposal: Proposal): void
+  /**
+   * Applies a logged transaction to the state while this server serves no clients.
+   * @param isCommitted whether the state is then known to hold exactly the committed transactions up to this one. Default false.
+   */
+  apply(proposal: Proposal, isCommitted?: boolean): void
   /**
    * Removes everything after `zxid` from the log, and reloads the state unless `zxid` is the last transaction applied.
    * @param done false: nothing was changed, because the log does not hold that zxid or no snapshot is old enough

@@ -195,6 +195,8 @@ export interface LearnerHost {
 export interface ConsensusHost {
   /** Set while memory is short: what may be queued for a learner that the quorum does not need. One that starts over gets up to four times as much. */
   readonly backlogBytesMax: number | undefined
+  /** What the log may grow by before disk space must be freed. A learner that has more to write pauses its input. */
+  readonly logRoomBytes: number
   /** This server leads. It has every transaction that was ever delivered, and serves clients from now on. */
   leadingStarted(term: LeaderTerm): LeaderHost
   /** This server is in sync with its leader, and serves clients from now on. */

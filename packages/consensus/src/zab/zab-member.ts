@@ -182,7 +182,7 @@ export function ledgerOf({ log, snapshots, hardState }: EnginePorts): ZabLedger 
     setPeersWithData: (serverIds) => hardState.setPeersWithData(serverIds),
     append: (proposal) => log.append(proposal),
     sync: (done) => log.sync(done),
-    apply: (proposal) => log.apply(proposal),
+    apply: (proposal, isCommitted) => log.apply(proposal, isCommitted),
     truncate: (zxid, done, progressed) => log.truncate(zxid, done, progressed),
     readAfter: (after) => log.readAfter(after),
     sizesAfter: (after) => log.sizesAfter(after),

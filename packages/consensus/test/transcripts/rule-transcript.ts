@@ -130,6 +130,7 @@ class Scene {
     confirmQuorum: () => this.#leading.confirmQuorum!(() => this.#print('quorum confirmed')),
     catchUp: () => this.#leading.catchUp(() => this.#print('caught up')),
     backlog: ([state]) => this.#print(`${this.#term!.shareBacklog(state === '1')}`),
+    logRoom: ([bytes]) => void (this.#server.logRoomBytes = Number(bytes)),
     turnEnded: () => this.#term!.turnEnded(),
     forward: () => this.#learning.forward(request),
     touch: () => {

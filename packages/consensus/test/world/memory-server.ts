@@ -46,6 +46,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
   /** Without it, the server is like Apache ZooKeeper, which cannot enforce grants. */
   enforcesGrants: (() => boolean) | undefined
   backlogBytesMax: number | undefined
+  logRoomBytes: number = Infinity
   /** What was delivered in terms since the last start. */
   delivered: Proposal[] = []
   engine: ZabEngine | undefined

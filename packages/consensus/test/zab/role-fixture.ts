@@ -299,6 +299,7 @@ export class RoleFixture extends VirtualTime {
       },
       host: {
         backlogBytesMax: undefined,
+        logRoomBytes: Infinity,
         enforcesGrants: undefined,
         leadingStarted: (term) => {
           this.isServing = true

@@ -36,6 +36,9 @@ export function observingTerms(driver: ServerDriver, observer: TermObserver): Se
     get ledgerObserver() {
       return driver.ledgerObserver
     },
+    get logRoomBytes() {
+      return driver.logRoomBytes
+    },
     get isShortOfSpace() {
       return driver.isShortOfSpace
     },

@@ -74,6 +74,7 @@ export class GroupWorld extends VirtualEnvironment {
           ledgerObserver: undefined,
           alignedDelayMs: undefined,
           isShortOfSpace: false,
+          logRoomBytes: Infinity,
           after: (delayMs, run) => this.after(delayMs, run),
           yieldToInput: (run) => this.after(0, run),
           runSyncCompletion: (run) => run(),

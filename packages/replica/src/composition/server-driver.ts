@@ -62,6 +62,8 @@ export interface ServerDriver {
   yieldToInput(run: () => void): void
   /** Whether heavy writers should wait while disk space is being freed. It is read at the end of each turn. */
   readonly isShortOfSpace: boolean
+  /** See `ConsensusHost.logRoomBytes`. */
+  readonly logRoomBytes: number
   /** Runs the completion of a standalone server's fsync as a separate event, with a fresh clock reading. */
   runSyncCompletion(run: () => void): void
   /** Asks for one call of `ServerReplica.turnEnded` after all available input has been handled. */

@@ -266,13 +266,16 @@ export class ServerReplica {
   }
 
   get saveState(): SaveState {
-    return (this.terms.isInTerm && this.#deployment.snapshots?.state) || 'idle'
+    const { snapshots } = this.#deployment
+    return ((this.terms.isInTerm || snapshots?.isCatchingUp) && snapshots?.state) || 'idle'
   }
 
   /** Takes the next snapshot or checkpoint now, unless one is in progress or there is no leader. */
   saveTree(): void {
-    if (!this.isServing || !this.terms.isInTerm || this.saveState !== 'idle') return
-    this.#deployment.snapshots?.advance()
+    const { snapshots } = this.#deployment
+    const mayStart = (this.isServing && this.terms.isInTerm) || snapshots?.isCatchingUp === true
+    if (!mayStart || this.saveState !== 'idle') return
+    snapshots?.advance()
     this.terms.requestTurnEnd()
   }
 

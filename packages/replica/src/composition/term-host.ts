@@ -319,6 +319,10 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
 
   // Calls from the engine.
 
+  get logRoomBytes(): number {
+    return this.driver.logRoomBytes
+  }
+
   get backlogBytesMax(): number | undefined {
     const { memory } = this.options
     return memory?.isFull === true ? memory.backlogBytes : undefined

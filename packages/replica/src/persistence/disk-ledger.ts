@@ -58,6 +58,7 @@ import { type LedgerLoad, isTruncationImpossible, type TreeManager } from './tre
 export class DiskLedger implements MemberLedger, SnapshotSource {
   readonly changeJournal: ChangeJournal | undefined
   readonly upkeep: FileUpkeep
+  isCatchingUp = false
   readonly #options: DiskLedgerOptions
   /** The directories include the version-2 folder. */
   readonly #directories: LedgerLogOptions
@@ -188,7 +189,9 @@ export class DiskLedger implements MemberLedger, SnapshotSource {
 
   maintainStore(isCommitted: boolean): void {
     if (isCommitted) this.#guard.mark.commitSeen(this.#tree.lastZxid)
-    this.#manager.flusher?.maintain(isCommitted)
+    if (isCommitted) this.isCatchingUp = false
+    const isSaving = this.isCatchingUp && this.checkpointState === 'saving'
+    this.#manager.flusher?.maintain(isCommitted || isSaving)
   }
 
   ticked(): void {
@@ -227,7 +230,7 @@ export class DiskLedger implements MemberLedger, SnapshotSource {
     this.#log.sync(done)
   }
 
-  apply(proposal: Proposal): void {
+  apply(proposal: Proposal, isCommitted = false): void {
     const { zxid, bytes } = proposal
     assertInvariant(
       zxid <= this.#log.lastZxid,
@@ -237,6 +240,7 @@ export class DiskLedger implements MemberLedger, SnapshotSource {
     )
     if (isSimulated()) assertInvariant(this.#tree !== this.#noTree, 'only a loaded tree changes')
     this.#tree.apply(bytes, 0, bytes.length)
+    this.isCatchingUp = isCommitted
     this.#options.observer?.applied(zxid, bytes, 0, bytes.length, false)
     this.#options.applied(proposal)
     this.maintainStore(false)
@@ -464,6 +468,7 @@ export class DiskLedger implements MemberLedger, SnapshotSource {
 
   /** Runs the task with exclusive access to the log. The task ends by calling `finish` with its caller's callback. */
   #exclusively(task: (finish: (done: () => void) => void) => void): void {
+    this.isCatchingUp = false
     this.upkeep.changeStarted()
     this.#log.exclusively((release) =>
       task((done) => {

@@ -30,6 +30,8 @@ export interface SnapshotSource {
   /** Schedules a checkpoint in place of a periodic snapshot. Returns false if the tree is in memory. */
   requestCheckpoint(): boolean
   readonly checkpointState: SaveState | undefined
+  /** Whether the tree holds only committed transactions although no term has started. It may be saved, because a backlog can fill the disk. */
+  readonly isCatchingUp: boolean
 }
 
 /** A snapshot that an administrator has asked for. */
@@ -74,6 +76,10 @@ export class PeriodicSnapshots {
   get state(): SaveState {
     if (this.#image !== undefined) return 'awaiting-log'
     return this.#isTaking ? 'saving' : (this.#ledger.checkpointState ?? 'idle')
+  }
+
+  get isCatchingUp(): boolean {
+    return this.#ledger.isCatchingUp
   }
 
   /** Takes the next periodic snapshot now. */

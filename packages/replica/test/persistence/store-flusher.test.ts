@@ -42,6 +42,19 @@ test('a checkpoint waits for the fsync that covers it, and only a checkpoint rol
   assert.equal(listLogs(machine.disk, folder).length, 2)
 })
 
+test('between terms, a checkpoint waits for a transaction that is known to be committed', () => {
+  const { ledger } = running()
+  const checkpointCounts = [false, true, false].map((isCommitted, at) => {
+    ledger.append(all[at])
+    ledger.sync(() => {})
+    ledger.requestCheckpoint()
+    ledger.apply(all[at], isCommitted)
+    assert.equal(ledger.isCatchingUp, isCommitted)
+    return ledger.storeStatus()!.checkpointCount
+  })
+  assert.deepEqual(checkpointCounts, [0, 1, 1])
+})
+
 test('an export that is cancelled or outlives its store leaves nothing open, and calls nobody', () => {
   for (const end of ['queued', 'exporting', 'closed', 'failed', 'fallback']) {
     const { machine, member, ledger } = running()

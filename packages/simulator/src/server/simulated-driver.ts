@@ -78,6 +78,7 @@ export class SimulatedDriver implements ServerDriver, LedgerObserver {
   readonly termObserver: TermObserver | undefined = undefined
   readonly alignedDelayMs: undefined = undefined
   readonly isShortOfSpace = false
+  readonly logRoomBytes: number = Infinity
   readonly ignoresReplay = false
   protected readonly retention: RetentionReporter
   readonly #parts: SimulatedDriverParts

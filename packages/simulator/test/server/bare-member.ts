@@ -26,6 +26,7 @@ const submittedPerTick = 5
 
 export class BareMember implements Member, ConsensusHost {
   readonly backlogBytesMax = undefined
+  readonly logRoomBytes: number = Infinity
   readonly enforcesGrants = undefined
   readonly #driver: SimulatedMemberDriver
   readonly #serverId: number

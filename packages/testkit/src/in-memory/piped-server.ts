@@ -44,6 +44,7 @@ export class PipedServer implements RunningServer, ServerDriver {
   readonly ledgerObserver: undefined = undefined
   readonly alignedDelayMs: undefined = undefined
   readonly isShortOfSpace = false
+  readonly logRoomBytes: number = Infinity
   readonly failure: Promise<ServerError>
   readonly #parts: PipedServerParts
   readonly #replica: ServerReplica

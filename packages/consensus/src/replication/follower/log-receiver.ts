@@ -395,9 +395,10 @@ export class LogReceiver implements ChannelHandler {
   }
 
   #limitBacklog(): void {
-    const { log, options } = this.#server
+    const { log, options, ports } = this.#server
     const { owner } = this.#parts
-    if (!owner.isServing) this.busy((done) => log.syncs.flush(done))
+    if (!owner.isServing || this.#unsyncedBytes > ports.host.logRoomBytes)
+      this.busy((done) => log.syncs.flush(done))
     else if (this.#unsyncedBytes > options.learnerQueueBytesMax)
       owner.failed(
         'LOG_BEHIND',

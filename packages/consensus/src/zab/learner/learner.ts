@@ -389,13 +389,17 @@ export class Learner implements ChannelOwner {
     }
   }
 
-  /** Bounds the unwritten log. A learner that is catching up pauses input; a serving one leaves, so that its clients move elsewhere. */
+  /**
+   * Bounds the unwritten log. A learner that is catching up pauses input; a serving one leaves, so that its clients move elsewhere. One
+   * that is short of disk space pauses too, because its next snapshot frees nothing until all that it has applied is in the log.
+   */
   #limitBacklog(): void {
     const { waitingBytes } = this.#ledger
     const { unwrittenLogBytesMax } = transferLimitsOf(this.#parts.options)
     if (waitingBytes <= unwrittenLogBytesMax || this.#connection.isBusy || this.#life.isOver) return
-    const { logSync, options } = this.#parts
-    if (this.#phase !== 'serving') this.#connection.busy((done) => logSync.flush(done))
+    const { logSync, options, ports } = this.#parts
+    if (this.#phase !== 'serving' || waitingBytes > ports.host.logRoomBytes)
+      this.#connection.busy((done) => logSync.flush(done))
     else if (waitingBytes > options.learnerQueueBytesMax)
       this.#end(
         'LOG_BEHIND',
@@ -530,7 +534,9 @@ export class Learner implements ChannelOwner {
   /** Until this server serves clients there is no host to deliver to, so the transaction is applied directly. */
   #deliver(proposal: Proposal): void {
     const host = this.#term?.host
-    if (host === undefined) this.#parts.ports.ledger.apply(proposal)
+    // Only an established leader commits after NEWLEADER. An Apache leader's snapshot may have parts of later transactions.
+    const isCommitted = this.#phase === 'in-sync' && this.#epoch.isLeaderQuorate
+    if (host === undefined) this.#parts.ports.ledger.apply(proposal, isCommitted)
     else host.deliver(proposal)
     this.#observerMaster?.delivered(proposal, this.#packets.designatedLeader)
   }

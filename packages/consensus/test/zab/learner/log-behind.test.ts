@@ -1,7 +1,9 @@
 /** Servers whose own disk is far behind what the others have committed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { PeerCapability } from '@quorate/protocol/peer/learner-records'
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
+import type { LogStore } from '../../../src/engine/engine-ports.ts'
 import { transferLimitsOf } from '../../../src/engine/transfer-limits.ts'
 import {
   acceptEpoch,
@@ -50,6 +52,34 @@ test('an observer serves while its disk keeps up, and leaves when too much waits
   assert.equal(fixture.isOver, false)
   inform(fixture, leader, 32)
   assert.equal(fixture.end?.code, 'LOG_BEHIND')
+})
+
+test('a serving learner takes no more than its volume has room for, and keeps serving', () => {
+  const { fixture, leader } = observer()
+  serveLearner(fixture, leader)
+  Object.assign(fixture.ports.host, { logRoomBytes: 9 * length })
+  for (let counter = 1; counter <= 30; counter++) inform(fixture, leader, counter)
+  assert.equal(fixture.ledger.lastZxid, z20 + 10)
+  fixture.completeAll()
+  assert.deepEqual([fixture.ledger.durableZxid, fixture.isServing], [z20 + 30, true])
+})
+
+test('before it serves, a learner trusts only the commits of a Quorate leader after NEWLEADER', (t) => {
+  for (const capabilities of [PeerCapability.cumulative, undefined]) {
+    const fixture = new RoleFixture({ disk: diskAt11, options })
+    const leader = fixture.learn(true)
+    acceptEpoch(fixture, leader, z20, capabilities)
+    leader.send(PacketType.diff, z11)
+    const apply = t.mock.method(fixture.ledger as Pick<LogStore, 'apply'>, 'apply')
+    inform(fixture, leader, 1)
+    leader.send(PacketType.newLeader, z20)
+    fixture.completeAll()
+    inform(fixture, leader, 2)
+    assert.deepEqual(
+      apply.mock.calls.map((call) => call.arguments[1]),
+      [false, capabilities !== undefined],
+    )
+  }
 })
 
 test('a leader begins no DIFF from a log that ends before its window begins', () => {

@@ -32,6 +32,11 @@ export class LogGate {
     return this.#creditBytes < 0 || this.#waiting.length > 0
   }
 
+  /** What may be written without a delay. */
+  get roomBytes(): number {
+    return this.#creditBytes + this.#overdraftBytes
+  }
+
   grant(grant: Readonly<Record<'creditBytes' | 'overdraftBytes' | 'stepBytes', number>>): void {
     this.#overdraftBytes = grant.overdraftBytes
     this.#creditBytes = grant.creditBytes
@@ -47,8 +52,7 @@ export class LogGate {
       close: () => file.close(),
       write: (source, start, end, position, done) => {
         const bytes = end - start
-        const isAdmitted =
-          this.#waiting.length === 0 && bytes <= this.#creditBytes + this.#overdraftBytes
+        const isAdmitted = this.#waiting.length === 0 && bytes <= this.roomBytes
         this.#stepBytes -= bytes
         if (this.#stepBytes < 0 || !isAdmitted) {
           this.#stepBytes = Infinity
@@ -71,10 +75,7 @@ export class LogGate {
   #poll(sinceMs: number): void {
     setTimeout(() => {
       const { bytes, start } = this.#waiting[0]!
-      const allowedBytes = Math.max(
-        this.#creditBytes + this.#overdraftBytes,
-        (performance.now() - sinceMs) * bytesPerMsMin,
-      )
+      const allowedBytes = Math.max(this.roomBytes, (performance.now() - sinceMs) * bytesPerMsMin)
       if (bytes > allowedBytes && this.#owner.isFreeingSpace()) return this.#poll(sinceMs)
       this.#creditBytes -= bytes
       this.#waiting.shift()
