@@ -57,6 +57,9 @@ async function firings(shared: Shared, zk: ZooKeeper): Promise<void> {
   await button(page, 'Next').click()
   await table.getByText(day(1).toISOString()).waitFor()
 
-  await page.getByRole('table', { name: 'Children' }).getByRole('link', { name: 'firings' }).click()
+  await page
+    .getByRole('table', { name: 'Children' })
+    .getByRole('link', { name: 'firings', exact: true })
+    .click()
   await table.getByText(day(12).toISOString()).waitFor()
 }

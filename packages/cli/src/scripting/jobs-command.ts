@@ -15,7 +15,7 @@ import { printLines } from '../terminal/text-output.ts'
 import { defineScript, inSession, scriptArgumentsOf, scriptOptions } from './script-command.ts'
 import { exitCodesWith, ScriptError } from './script-error.ts'
 
-/** The search then takes about a second, even if it starts at the root of a large tree. */
+/** Ends the search within seconds, even if it starts at the root of a large tree. */
 const limits = { nodesMax: 10_000, depthMax: Infinity }
 const heading = ['STARTED', 'REPLICA', 'DURATION', 'OUTCOME', 'ATTEMPTS', 'KEY']
 const remarks = { denied: '(no permission)', invalid: '(invalid record)', none: '(no firing yet)' }

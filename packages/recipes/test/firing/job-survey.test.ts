@@ -35,7 +35,7 @@ describe('a survey of jobs', { timeout: 20_000 }, () => {
       await oncePerFiring(zk, path, { id }).claim(key)
     const held = await new Mutex(zk, path, { id: 'holder' }).acquire()
     const waiting = new Mutex(other, path, { id: 'waiter' }).run(() => {})
-    await until(async () => (await zk.children(path)).length === 3)
+    await until(async () => (await outcomes()).includes('2 waiting'))
     assert.deepEqual(await outcomes(), ['2 waiting', '1 running', '0 unfinished'])
     await held.release()
     await waiting
