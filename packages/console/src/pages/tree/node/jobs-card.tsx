@@ -1,7 +1,7 @@
 /** The recent firings of a scheduled job, or the last firing of each job among the children. Other nodes get no card. */
 import type { Firing, Job, JobList } from '@quorate/admin/v1/contract/jobs'
 import type { TreeNode } from '@quorate/admin/v1/contract/nodes'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { useResource } from '../../../api/use-resource.ts'
 import { Badge, type Tone } from '../../../components/badge.tsx'
 import { Card } from '../../../components/card.tsx'
@@ -18,6 +18,8 @@ import { nameOf } from '../paths.ts'
 
 /** The watch of a job's node does not report changes of its record. */
 const refreshMs = 5_000
+/** Most nodes have no jobs, and a search reads up to 200 children. */
+const searchAgainMs = 60_000
 /** Keeps the node's other cards in reach. */
 const firingsPerPage = 10
 
@@ -67,10 +69,13 @@ const jobColumns: readonly Column<Job>[] = [
 
 export function JobsCard({ node: { path, stat } }: { readonly node: TreeNode }) {
   const mayHaveJobs = stat.numChildren > 0 || nameOf(path) === 'firings'
+  const [hasJobs, setHasJobs] = useState(false)
   const { data } = useResource(mayHaveJobs ? 'GET /v1/jobs' : undefined, {
     query: { path },
-    refreshMs,
+    refreshMs: hasJobs ? refreshMs : searchAgainMs,
   })
+  const isFound = data?.jobs[0] !== undefined
+  useEffect(() => setHasJobs(isFound), [isFound])
   if (data?.jobs[0] === undefined) return null
   return data.isJob ? <Firings job={data.jobs[0]} /> : <Jobs list={data} />
 }
