@@ -91,21 +91,25 @@ function problemOfRepeat(situation: Situation, taken: ClaimedFiring): Problem | 
   if (repeat.ageMs <= lateMsMax) return undefined
   const time = timeOfKey(taken.key, nowMs)
   const verdict =
-    time === undefined ? judgeText(taken.key, repeat) : judgeTime(situation, time, repeat)
+    time === undefined
+      ? judgeText(situation, taken.key, repeat)
+      : judgeTime(situation, time, repeat)
   if (verdict === 'innocent') return undefined
   const isError = verdict === 'repeated'
   const text = `does not run the firing ${JSON.stringify(taken.key)}, because ${JSON.stringify(taken.id)} claimed that key ${roughly(repeat.ageMs)} ago. ${isError ? 'The key repeats.' : 'If this is a new firing, the key repeats or a clock is wrong.'} ${remedy}`
   return { code: 'FiringKeyRepeated', text, isError }
 }
 
-function judgeText(key: string, { claimedAtMs, ageMs, isOvertaken }: Repeat): Verdict {
-  if (!hasYear(key, claimedAtMs)) return isOvertaken ? 'repeated' : 'unclear'
+function judgeText(situation: Situation, key: string, repeat: Repeat): Verdict {
+  const { claimedAtMs, ageMs, isOvertaken } = repeat
+  if (!hasYear(key, claimedAtMs))
+    return isOvertaken && isOnSchedule(situation) ? 'repeated' : 'unclear'
   return isOvertaken || ageMs > 366 * dayMs ? 'unclear' : 'innocent'
 }
 
 /** A key with a full date does not cycle. It can be old, claimed early, or the same for two firings of a timer in local time. */
 function judgeTime(situation: Situation, time: KeyTime, repeat: Repeat): Verdict {
-  const { record, nowMs, askedAtMs = 0 } = situation
+  const { nowMs, askedAtMs = 0 } = situation
   const { claimedAtMs, ageMs, isOvertaken } = repeat
   const { spanMs, zoneMs } = time
   if (isOvertaken || (isAhead(time, claimedAtMs) && ageMs > spanMs)) return 'unclear'
@@ -115,8 +119,14 @@ function judgeTime(situation: Situation, time: KeyTime, repeat: Repeat): Verdict
   // A program that polls has asked in between.
   const quietMs = nowMs - Math.max(claimedAtMs, askedAtMs)
   if (spanMs > dayMs || quietMs < spanMs * shortCycle) return 'innocent'
-  const timesMs = record.firings.slice(-3).map((it) => it.startedAtMs ?? Number.NaN)
-  const gapsMs = timesMs.slice(1).map((timeMs, at) => timeMs - timesMs[at]!)
-  const isOnSchedule = gapsMs.length > 1 && gapsMs.every((it) => Math.abs(it - ageMs) < ageMs / 10)
-  return isOnSchedule ? 'repeated' : 'unclear'
+  return isOnSchedule(situation) ? 'repeated' : 'unclear'
+}
+
+/** Whether the last firings came at regular intervals, and the next one is due. A program that goes through old keys again has no such rhythm. */
+function isOnSchedule({ record, nowMs }: Situation): boolean {
+  const [firstMs, secondMs, lastMs] = record.firings.slice(-3).map((it) => it.startedAtMs)
+  if (firstMs === undefined || secondMs === undefined || lastMs === undefined) return false
+  const gapMs = lastMs - secondMs
+  const isRegular = gapMs >= minuteMs / 2 && Math.abs(secondMs - firstMs - gapMs) < gapMs / 10
+  return isRegular && nowMs - lastMs > gapMs * 0.9
 }

@@ -1,4 +1,7 @@
-/** Reads the key of a firing as a time, if it looks like one. The reading is only evidence, because a key can be any text. */
+/**
+ * Reads the key of a firing as a time, if it looks like one. The reading is only evidence, because a key can be any text. This file uses
+ * `Date` only to convert, and reads no clock.
+ */
 
 export const minuteMs = 60_000
 export const hourMs: number = 60 * minuteMs
@@ -16,9 +19,6 @@ export interface KeyTime {
   keyAt(timeMs: number): string
 }
 
-// oxlint-disable-next-line no-restricted-globals -- This file converts times, and reads no clock.
-const Calendar = Date
-
 /** The largest offset of a time zone. */
 const zoneMsMax = 14 * hourMs
 
@@ -31,11 +31,11 @@ const spansMs = [31 * dayMs, dayMs, hourMs, minuteMs, 1_000]
 /** The units in which programs count the time since 1970. */
 const unitsMs = [1, 1_000, minuteMs, hourMs, dayMs]
 /** In this range of times, a number has at most one unit. */
-const countedMsMin = Calendar.UTC(2020, 0)
-const countedMsMax = Calendar.UTC(2200, 0)
+const countedMsMin = Date.UTC(2020, 0)
+const countedMsMax = Date.UTC(2200, 0)
 
 export function dateOf(timeMs: number): Date {
-  return new Calendar(timeMs)
+  return new Date(timeMs)
 }
 
 /** @param nowMs decides between two readings of a number */
@@ -65,7 +65,7 @@ function readDate(key: string): KeyTime | undefined {
       return text.slice(0, start) + digits[at]! + text.slice(end)
     }, key)
   }
-  const startMs = Calendar.UTC(year, month - 1, day, hour, minute, second)
+  const startMs = Date.UTC(year, month - 1, day, hour, minute, second)
   // A field that is out of range, such as month 13, gives another key.
   if (keyAt(startMs) !== key) return undefined
   const zoneMs = match[7] === undefined ? zoneMsMax : 0

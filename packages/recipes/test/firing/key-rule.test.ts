@@ -125,7 +125,12 @@ it('warns a program once for each key', async () => {
 it('finds the age of a claim of release 0.9.0', async () => {
   await zk.create(`${path}/firings`, recordOf090(['Mon', 'Tue', 'Wed']), { createParents: true })
   assert.equal(await fire(startMs + minuteMs, 'Wed'), 'silent')
-  assert.equal(await fire(startMs + dayMs, 'Mon'), 'FiringKeyRepeated')
+  assert.equal(await fire(startMs + dayMs, 'Mon'), 'warning')
+})
+
+it('does not refuse a program that goes through its numbered steps at each start', async () => {
+  for (const key of [1, 2, 3, 4]) await fire(startMs + key * 100, key)
+  assert.equal(await fire(startMs + dayMs, 1), 'warning')
 })
 
 describe('with a clock that is ahead', () => {

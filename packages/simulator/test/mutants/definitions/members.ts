@@ -60,6 +60,18 @@ const firingMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: 'period-waits-for-the-future',
+    explanation: "After the servers' clock has moved back, a job waits until it has caught up.",
+    faultNames: ['clock.jump-back'],
+    edits: [
+      {
+        file: 'recipes/src/firing/period-rule.ts',
+        original: 'if (aheadMs <= everyMs) return',
+        replacement: 'if (aheadMs <= Infinity) return',
+      },
+    ],
+  },
 ]
 
 const nodeMutants: readonly Mutant[] = [
