@@ -134,6 +134,18 @@ test('a server joins on the election port only if both are partitioned or neithe
   }
 })
 
+for (const engine of ['raft', 'paxos'] as const)
+  test(`${engine}: a server rejoins on the election port of a leader that keeps its quorum`, () => {
+    const ensemble = new Ensemble(engine, { tickTimeMs }).serve()
+    const { world, leader, followers } = ensemble
+    const late = followers[0]!
+    late.crash()
+    world.brokenQuorumPorts.set(leader.id, 'refuses')
+    late.start()
+    world.runUntilServing([late], 4_000)
+    assert.equal(world.leader, leader)
+  })
+
 test('a candidate does not depose a rival that its supporters have elected while it waited', () => {
   const placement = { sites: 'aacbc', leaderId: 2, behindIds: [3], failure: 'hangs' } as const
   assert.ok(outageMsOf('paxos', { ...usual, ...placement }, 1_133) < 1_000)

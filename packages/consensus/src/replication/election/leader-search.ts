@@ -174,11 +174,15 @@ export class LeaderSearch implements Activity {
     })
   }
 
-  /** A leader that every quorum needs cannot give way, because its log is the newest. Its election port has just answered. */
+  /**
+   * A leader that every quorum needs cannot give way, because its log is the newest. Its followers will not elect another one either. Its
+   * election port has just answered.
+   */
   #routeTo(leader: FoundLeader): FoundLeader {
     const { options, configurations } = this.#server
+    const isSearching = (id: number): boolean => this.#answerers.has(id) && !this.#followers.has(id)
     const isReplaceable = configurations.latest.quorums.isQuorum(
-      (id) => id === options.serverId || (id !== leader.member.id && this.#answerers.has(id)),
+      (id) => id === options.serverId || (id !== leader.member.id && isSearching(id)),
     )
     const isBlocked = leader.member.id === this.#parts.blockedId
     return isBlocked && !isReplaceable ? { ...leader, port: 'election' } : leader
