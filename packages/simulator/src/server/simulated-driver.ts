@@ -78,7 +78,7 @@ export class SimulatedDriver implements ServerDriver, LedgerObserver {
   readonly termObserver: TermObserver | undefined = undefined
   readonly alignedDelayMs: undefined = undefined
   readonly isShortOfSpace = false
-  readonly logRoomBytes: number = Infinity
+  readonly logRoomBytes: number
   readonly ignoresReplay = false
   protected readonly retention: RetentionReporter
   readonly #parts: SimulatedDriverParts
@@ -101,6 +101,7 @@ export class SimulatedDriver implements ServerDriver, LedgerObserver {
     const random = world.random.fork(`iterations of ${host.name} ${host.life}`)
     const mayBeSlow = world.variesServers === true && world.hasFastIterations !== true
     this.#nextTurnUs = mayBeSlow ? random.pick([0, 2_000, 5_000, 10_000]) : 0
+    this.logRoomBytes = world.variesServers === true && random.chance(0.1) ? 20_000 : Infinity
     this.#parts = parts
     this.retention = new RetentionReporter({ ...parts, streams: parts.settings.streams })
     this.#directory = parts.directory ?? new SimulatedDirectory(parts)
