@@ -16,7 +16,7 @@ export interface Event {
 export const replicaCount = 5
 export const itemCount = 60
 /** How long a task needs to stop. */
-export const stopMs = 300
+const stopMs = 300
 export const replicaScript: string = join(import.meta.dirname, 'replica.ts')
 
 export class ShardRun implements AsyncDisposable {

@@ -138,7 +138,7 @@ for (const engine of ['raft', 'paxos'] as const)
   test(`${engine}: a server rejoins on the election port of a leader that keeps its quorum`, () => {
     const ensemble = new Ensemble(engine, { tickTimeMs }).serve()
     const { world, leader, followers } = ensemble
-    const late = followers[0]!
+    const late = followers[0]
     late.crash()
     world.brokenQuorumPorts.set(leader.id, 'refuses')
     late.start()
