@@ -7,7 +7,7 @@
 import { type Decision, type Problem, roughly, type Situation } from './claim-decision.ts'
 import { type ClaimedFiring, firingsMax, mayBeForgotten, rankOf } from './firing-record.ts'
 import { isAhead, isCurrent, withoutFutureLimit } from './forgetting.ts'
-import { dayMs, hasYear, type KeyTime, minuteMs, timeOfKey } from './key-time.ts'
+import { dayMs, hasYear, hourMs, type KeyTime, minuteMs, timeOfKey } from './key-time.ts'
 import { decideByPeriod } from './period-rule.ts'
 
 /** A caller that comes this soon after a claim is another replica of the same firing. It is less than the shortest common cycle, an hour. */
@@ -16,6 +16,9 @@ const lateMsMax = 30 * minuteMs
 const leadMsMax = 45 * dayMs
 /** With daylight saving time, a daily timer fires after 23 hours. */
 const shortCycle = 22.5 / 24
+const shortDayMsMax = 23.5 * hourMs
+/** How much the delays of a timer differ. */
+const jitterMsMax = 2 * minuteMs
 
 const remedy = 'Use a period instead of a key, or a key with the full date and time in UTC.'
 
@@ -102,8 +105,10 @@ function problemOfRepeat(situation: Situation, taken: ClaimedFiring): Problem | 
 
 function judgeText(situation: Situation, key: string, repeat: Repeat): Verdict {
   const { claimedAtMs, ageMs, isOvertaken } = repeat
+  // A key that is read from a clock comes round after whole hours. Releases may be regular too, but not to the minute.
+  const hasComeRound = isOvertaken && (ageMs + jitterMsMax) % hourMs < 2 * jitterMsMax
   if (!hasYear(key, claimedAtMs))
-    return isOvertaken && isOnSchedule(situation) ? 'repeated' : 'unclear'
+    return hasComeRound && isOnSchedule(situation) ? 'repeated' : 'unclear'
   return isOvertaken || ageMs > 366 * dayMs ? 'unclear' : 'innocent'
 }
 
@@ -119,7 +124,9 @@ function judgeTime(situation: Situation, time: KeyTime, repeat: Repeat): Verdict
   // A program that polls has asked in between.
   const quietMs = nowMs - Math.max(claimedAtMs, askedAtMs)
   if (spanMs > dayMs || quietMs < spanMs * shortCycle) return 'innocent'
-  return isOnSchedule(situation) ? 'repeated' : 'unclear'
+  // After a whole period, the caller may be catching up, or may name the last working day.
+  const isShortDay = spanMs === dayMs && ageMs < shortDayMsMax
+  return isShortDay && isOnSchedule(situation) ? 'repeated' : 'unclear'
 }
 
 /** Whether the last firings came at regular intervals, and the next one is due. A program that goes through old keys again has no such rhythm. */

@@ -133,6 +133,37 @@ it('does not refuse a program that goes through its numbered steps at each start
   assert.equal(await fire(startMs + dayMs, 1), 'warning')
 })
 
+it('does not refuse the earlier steps of a program that gains one in each weekly release', async () => {
+  for (const [at, hours] of [0, 2.4, 1.2, 3.7].entries()) {
+    const timeMs = startMs + at * 7 * dayMs + hours * hourMs
+    for (let step = 0; step < at; step++) assert.equal(await fire(timeMs, step), 'warning')
+    assert.equal(await fire(timeMs, at), 'ran')
+  }
+})
+
+it('refuses a key that has increased until a timer has come round', async () => {
+  const mondayMs = startMs + 3 * dayMs
+  assert.equal((await fireAll(times(8, dayMs, mondayMs), '%u')).at(-1), 'FiringKeyRepeated')
+})
+
+for (const [format, stepMs] of [
+  ['%F', dayMs],
+  ['%FT%H', hourMs],
+] as const)
+  it(`does not refuse a timer that first catches up on the last two keys ${format}`, async () => {
+    for (const timeMs of times(6, stepMs)) {
+      const keys = times(3, stepMs, timeMs - 2 * stepMs).map((one) =>
+        new Date(one).toISOString().slice(0, format === '%F' ? 10 : 13),
+      )
+      for (const key of keys) assert.notEqual(await fire(timeMs, key), 'FiringKeyRepeated')
+    }
+  })
+
+it('does not refuse a daily timer whose key is the last working day', async () => {
+  await fireAll(times(3, dayMs, startMs - 2 * dayMs), '%F')
+  assert.equal(await fire(startMs + dayMs, '2027-01-08'), 'warning')
+})
+
 describe('with a clock that is ahead', () => {
   it('a replica is refused if its key leaps by a year', async () => {
     await fire(startMs, new Date(startMs))
