@@ -98,6 +98,6 @@ function fieldOf(text: string, name: string): unknown {
   return isJsonObject(json) && json['version'] === formatVersion ? json[name] : undefined
 }
 
-export function isNames(value: unknown): value is readonly string[] {
+function isNames(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((name) => typeof name === 'string')
 }

@@ -24,7 +24,7 @@ import { Limit } from '../foundation/limit.ts'
 import { pause } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
-import { type Divide, isNames, roundRobin, sorted } from './division.ts'
+import { type Divide, roundRobin, sorted } from './division.ts'
 import { ItemOwners, type ItemWork, lockPathOf } from './item-owners.ts'
 import { type ItemTask, runItemTask } from './item-task.ts'
 import { Membership } from './membership.ts'
@@ -192,7 +192,10 @@ export class SetPartitioner<C extends ClientCodec = 'utf8'>
     return undefined
   }
 
-  /** Leaves the group. The items of a share pass on at once, and those of `run` as each task returns. */
+  /**
+   * Leaves the group. The items of a share pass on at once, and those of `run` as each task returns.
+   * It waits for those tasks, so a task may call it, but must not await it.
+   */
   async close(): Promise<void> {
     const left = this.#leave()
     this.#shares?.giveBack()
@@ -214,9 +217,12 @@ export class SetPartitioner<C extends ClientCodec = 'utf8'>
   }
 
   #checked(items: readonly string[]): readonly string[] {
-    if (!isNames(items)) throw refusedOption('items', 'an array of strings', items)
+    if (!Array.isArray(items)) throw refusedOption('items', 'an array of strings', items)
     const { chroot } = callerOf(this.#client)
-    for (const item of items) chroot.resolve(lockPathOf(this.path, item))
+    for (const [at, item] of items.entries()) {
+      if (typeof item !== 'string') throw refusedOption(`items[${at}]`, 'a string', item)
+      chroot.resolve(lockPathOf(this.path, item))
+    }
     return sorted(new Set(items))
   }
 

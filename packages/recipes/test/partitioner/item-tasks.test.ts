@@ -192,6 +192,20 @@ describe('the tasks of a partitioner', () => {
     assert.deepEqual(await other.children(`${path}/party`), [])
   })
 
+  it('are refused for an item that is not a string, with its position', async (t) => {
+    const { join } = await openGroup(t)
+    const message = /items\[1\] must be a string, but is 7/
+    await assert.rejects(join('a', { items: ['a', 7] as never }), { message })
+  })
+
+  it('may close the partitioner without awaiting it', async () => {
+    await using server = await startInMemoryServer()
+    const zk = await server.client()
+    const partitioner = setPartitioner(zk, path, { items, settleMs: 0 })
+    await partitioner.run(() => void partitioner.close())
+    assert.deepEqual(await zk.children(`${path}/party`), [])
+  })
+
   it('are not disturbed by a call that is refused', async (t) => {
     const { server, join, stops, sizes } = await openGroup(t)
     const { partitioner } = await join('a')
