@@ -16,6 +16,7 @@ export interface FakeLog {
 export class FakeHistory implements StandaloneLedger {
   readonly hardState: undefined = undefined
   readonly checkpointState: undefined = undefined
+  readonly isCatchingUp = false
   readonly tree: Tree
   readonly replayed: Replayed
   lastZxid: Zxid
