@@ -1,7 +1,9 @@
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import { electorateOf, isQuorum } from '../../history/electorate.ts'
 import type {
+  Applied,
   Attached,
   Observation,
   Released,
@@ -20,6 +22,7 @@ interface Hold {
   readonly latestUs: number
   /** The epoch of the term in which it was last served. */
   readonly epoch: number
+  readonly wasObserving: boolean
 }
 
 interface Connection extends Attached {
@@ -53,6 +56,8 @@ interface Server {
   hasNewLedger: boolean
   /** A connection that was released in that time because the history changes. */
   releasedForLedger: number | undefined
+  /** The session of the last applied transaction, if that has failed with BadArguments. */
+  refusedSession: SessionId | undefined
 }
 
 /** A server notices the first bytes of a long message only at its next check, half a tick later. */
@@ -148,6 +153,9 @@ export class HeldConnections implements Checker {
       case 'synchronised':
         server.hasNewLedger ||= observation.type === 'loaded' || observation.kind === 'SNAP'
         return undefined
+      case 'applied':
+        server.refusedSession = refusedSessionOf(observation)
+        return undefined
       case 'proposed': {
         const { type, clientId } = observation.txn.header
         if (type === OpCode.closeSession) this.#ending.add(clientId)
@@ -237,6 +245,8 @@ export class HeldConnections implements Checker {
       case 'leader':
         // A voter that this server has not heard in an election could be Apache ZooKeeper, and have led the epoch in between (ADR 97).
         if (hold !== undefined && server.zabEpoch > hold.epoch + 1) return undefined
+        // An observer cannot tell its own failed write from its master's refusal of another connection's write (ADR 97).
+        if (hold?.wasObserving && server.refusedSession === session) return undefined
         return term !== undefined && term.epoch === hold?.epoch
           ? undefined
           : 'it has not rejoined the same leader'
@@ -275,6 +285,7 @@ export class HeldConnections implements Checker {
         reloads: new NeedlessReloads(),
         hasNewLedger: false,
         releasedForLedger: undefined,
+        refusedSession: undefined,
       }
       this.#servers.set(name, server)
     }
@@ -319,7 +330,13 @@ function holdOf(
     earliestUs: Math.min(endedAtUs, ...certainUs) - noticeUs + thirdUs * (1 - driftMax),
     latestUs: lastUs + noticeUs + thirdUs * (1 + driftMax),
     epoch,
+    wasObserving: role === 'observing',
   }
+}
+
+function refusedSessionOf({ txn: { header, body } }: Applied): SessionId | undefined {
+  const isRefused = body.type === OpCode.error && body.err === ErrorCode.BadArguments
+  return isRefused ? header.clientId : undefined
 }
 
 function hear(links: Map<number, Heard>, connection: number, atUs: number): void {

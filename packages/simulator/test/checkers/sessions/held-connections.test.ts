@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { HeldConnections } from '../../../src/checkers/sessions/held-connections.ts'
 import { NeedlessReloads } from '../../../src/checkers/sessions/needless-reloads.ts'
@@ -130,6 +131,21 @@ test('held-connections: the reason for a release is true', () => {
   assert.match(after(ended, follows(2), released('leader'))!, /not rejoined the same leader/)
   assert.match(after(ended, follows(2), released('unreachable'))!, /it is following/)
   assert.match(after(released('handshake'))!, /has a session/)
+})
+
+test('held-connections: only an observer releases a connection for a write that was refused', () => {
+  const observes: Observation = {
+    type: 'termStarted',
+    server,
+    role: 'observing',
+    epoch: 1,
+    lastZxid: 1,
+  }
+  const refused = applied(txnOf(2, { type: OpCode.error, err: ErrorCode.BadArguments }))
+  const failed = applied(txnOf(2, { type: OpCode.error, err: ErrorCode.NoNode }))
+  assert.equal(after(observes, ended, refused, released('leader')), undefined)
+  assert.match(after(observes, ended, failed, released('leader'))!, /not rejoined/)
+  assert.match(after(ended, refused, released('leader'))!, /not rejoined/)
 })
 
 /** The verdict on a leader that last heard its learner 2 s ago, and whose term ended 1 s ago. */
