@@ -7,7 +7,7 @@ type Guess = readonly [typed: string, commandLine: string, inShell?: string]
 const shellOnly =
   'addWatch config delquota getAcl getAllChildrenNumber getEphemerals listquota reconfig setAcl setquota sync whoami'
 const commandLineOnly =
-  'accept-loss backup bench certificates completion convert debug drain du elect ensemble export grants import leave limits lock locks log partitions recover reload restore server sessions shadow simulate snapshot status test-servers top transfer-leader undo users'
+  'accept-loss backup bench certificates completion convert debug drain du elect ensemble export grants import jobs leave limits lock locks log partitions recover reload restore server sessions shadow simulate snapshot status test-servers top transfer-leader undo users'
 
 /** `|` separates alternatives. The longest match wins. Each command also stands for itself where it does not exist. */
 // prettier-ignore
