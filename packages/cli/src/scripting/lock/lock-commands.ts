@@ -20,10 +20,10 @@ import {
 } from '../script-command.ts'
 import { exitCodesWith, ScriptError } from '../script-error.ts'
 import { Holder, type HolderOptions } from './holder.ts'
-import { controlSignals, onSignals } from './job-signals.ts'
+import { controlSignals, onSignals } from '../process/job-signals.ts'
 import { checkFiringsAcl, checkLockAcl, isMoreOpen } from './lock-path.ts'
 import { firingKey, retryCount, type Schedule } from './once.ts'
-import { checkProgram } from './program-check.ts'
+import { checkProgram } from '../process/program-check.ts'
 
 interface HoldArguments extends ScriptArguments, HolderOptions {
   readonly sessionTimeoutMs: number
