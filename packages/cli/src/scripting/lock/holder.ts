@@ -8,7 +8,7 @@ import type { Client } from '../../connection/tool-session.ts'
 import type { Messages } from '../../terminal/messages.ts'
 import { withoutDeadline } from '../script-command.ts'
 import { ScriptError } from '../script-error.ts'
-import { Job, signalExitCode } from '../process/job.ts'
+import { Job, leftoverGraceMs, signalExitCode } from '../process/job.ts'
 import { controlSignals, endingSignals, onSignals } from '../process/job-signals.ts'
 import { Lease } from './lease.ts'
 import { ensurePersistent } from './lock-path.ts'
@@ -35,8 +35,6 @@ type Variables = Readonly<Record<string, string>>
 /** The command's exit code, unless it was stopped at its time limit. */
 type Exit = number | 'timed out'
 
-/** For the processes that outlive an interrupted command. */
-const leftoverGraceMs = 10_000
 const closeAfterFailureMs = 1_000
 
 export class Holder {

@@ -20,6 +20,7 @@ import {
 } from '../script-command.ts'
 import { exitCodesWith, ScriptError } from '../script-error.ts'
 import { Holder, type HolderOptions } from './holder.ts'
+import { ownOperands, withCommandChecked } from '../process/command-words.ts'
 import { controlSignals, onSignals } from '../process/job-signals.ts'
 import { checkFiringsAcl, checkLockAcl, isMoreOpen } from './lock-path.ts'
 import { firingKey, retryCount, type Schedule } from './once.ts'
@@ -186,25 +187,6 @@ function scheduleOf(values: {
   if (key !== undefined) return { wanted: { key }, retries }
   if (retries !== undefined) throw new Error('--retries needs --every or --once')
   return undefined
-}
-
-/** The operands before `--`. @throws Error if there are too many */
-function ownOperands(
-  operands: readonly string[],
-  command: readonly string[],
-  countMax: number,
-): readonly string[] {
-  const own = operands.slice(0, operands.length - command.length)
-  if (own.length > countMax)
-    throw new Error(`Unexpected argument "${own[countMax]}". Put -- before the command`)
-  return own
-}
-
-/** Otherwise `-- $UNSET` would hold the lock for ever. */
-function withCommandChecked(args: readonly string[]): readonly string[] {
-  if (args.includes('--') && !args[args.indexOf('--') + 1])
-    throw new Error('The command after -- is empty')
-  return args
 }
 
 async function hold(

@@ -1,11 +1,10 @@
-/** What the command under a lock inherits from this process: its descriptors, its environment and an ignored SIGHUP. */
-import type { StdioOptions } from 'node:child_process'
+/** What a command inherits from this process: its descriptors, its environment and an ignored SIGHUP. */
 import { stopSignals } from '../../terminal/signals.ts'
 
 export interface Inheritance {
   /** The words to put before the command. */
   readonly prefix: readonly string[]
-  readonly stdio: StdioOptions
+  readonly stdio: (number | 'ignore')[]
   readonly env: NodeJS.ProcessEnv
 }
 

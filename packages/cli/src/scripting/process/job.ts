@@ -1,5 +1,5 @@
 /**
- * The command that runs under a lock, together with the processes that it starts.
+ * A command that Quorate runs, together with the processes that it starts.
  *
  * Node can give a child its own process group only by starting a session, which takes the controlling terminal away. So the command
  * gets a session only if there is no terminal. Its processes are then the members of that session and their descendants. On a terminal
@@ -15,6 +15,8 @@ import { inheritance } from './inheritance.ts'
 import { environmentOf, hasTerminal, type ProcessEntry, processTable } from './process-table.ts'
 import { startError } from './program-check.ts'
 
+/** For the processes that outlive an interrupted command. */
+export const leftoverGraceMs = 10_000
 const pollMs = 50
 /** A process of another user, or one that waits for a disk, may survive SIGKILL. */
 const killRoundsMax = 40
@@ -40,7 +42,12 @@ export class Job implements Disposable {
   #identities = new Set<string>()
   #isTerminated = false
 
-  constructor(command: readonly string[], variables: Readonly<Record<string, string>>) {
+  /** @param input replaces the standard input of this process */
+  constructor(
+    command: readonly string[],
+    variables: Readonly<Record<string, string>>,
+    input?: string,
+  ) {
     const { prefix, stdio, env } = inheritance(this.#isOnTerminal)
     const [program, ...args] = [...prefix, ...command]
     // Under nested locks, a process belongs to several jobs.
@@ -48,7 +55,7 @@ export class Job implements Disposable {
     this.#guard = new Guard(this.#id, this.#sharedSession)
     try {
       this.#child = spawn(program!, args, {
-        stdio,
+        stdio: input === undefined ? stdio : ['pipe', ...stdio.slice(1)],
         env: { ...env, ...variables, [markerName]: marker },
         detached: !this.#isOnTerminal && process.platform !== 'win32',
       })
@@ -61,6 +68,8 @@ export class Job implements Disposable {
       (cause: unknown) => Promise.reject(startError(program!, cause)),
     )
     if (this.#child.pid !== undefined) this.#guard.watch(this.#child.pid)
+    // A command need not read its input.
+    this.#child.stdin?.on('error', () => {}).end(input)
   }
 
   /** Whether a signal has ended the command, which then had no chance to stop its children. */

@@ -1,4 +1,4 @@
-/** What the two sources of `quorate watch` share: its arguments, its state and its text format. */
+/** What the modes of `quorate watch` share: its arguments, its state and its text format. */
 import { printableText } from '@quorate/log/tools/printable-text'
 import type { Client } from '../../connection/tool-session.ts'
 import { dataText } from '../../shell/data-text.ts'
@@ -13,6 +13,11 @@ export interface WatchArguments extends ScriptArguments {
   readonly printsProgress: boolean
   readonly from: string | undefined
   readonly count: number
+  /** Empty without `--exec`. */
+  readonly command: readonly string[]
+  readonly settleMs: number
+  readonly timeLimitMs: number | undefined
+  readonly skipsUnreadable: boolean
 }
 
 export interface Watching {
@@ -20,7 +25,7 @@ export interface Watching {
   readonly options: WatchArguments
   readonly messages: Messages
   readonly output: TextOutput
-  /** The changes and gaps that remain to be printed. */
+  /** The changes and gaps that remain to be printed, or the successful runs that remain. */
   countLeft: number
   hasStarted: boolean
 }
