@@ -6,6 +6,14 @@ export type SubtreeErrorCode =
   | 'EXPORT_UNREADABLE'
   /** The subtree has too many nodes. Export it in parts, or take a backup. */
   | 'EXPORT_TOO_LARGE'
+  /** The directory or one of its files is missing or cannot be read. Nothing was written. */
+  | 'DIRECTORY_UNREADABLE'
+  /** The directory has no files to apply. Check the path and the checkout. Nothing was written. */
+  | 'DIRECTORY_EMPTY'
+  /** A file cannot be a node because of its name, type or size, or the target of its link. Nothing was written. */
+  | 'DIRECTORY_FILE_REFUSED'
+  /** The directory or the subtree has too many nodes or bytes. Apply or export it in parts. */
+  | 'DIRECTORY_TOO_LARGE'
   /** The file is not a valid export. Nothing was written. */
   | 'IMPORT_FILE_INVALID'
   /** A node exists already. Choose another path with `--to`, or use `--existing`. */

@@ -17,6 +17,7 @@ import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/
 import { ensureNode } from '../foundation/container.ts'
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
+import { readyName } from '../foundation/node-names.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { untilEvent } from '../foundation/rechecks.ts'
 import { OwnNode } from '../foundation/own-node.ts'
@@ -29,8 +30,6 @@ export interface DoubleBarrierOptions {
   /** Identifies this member. Stored as the data of its node. */
   readonly id?: string
 }
-
-const readyName = 'ready'
 
 /**
  * Lets a fixed number of members start and finish a computation together. Compatible with Curator's

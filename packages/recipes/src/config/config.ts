@@ -24,6 +24,7 @@ import { decodeValue, encodeValue } from '../foundation/coded-value.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'
 import { withPerms, writeDerived } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
+import { historyName } from '../foundation/node-names.ts'
 import { codeOf, isTransient, mayHaveBeenApplied } from '../foundation/outcome.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { areEqual, pauseAfterConflict, pauseMs } from '../counter/conditional-write.ts'
@@ -52,7 +53,6 @@ export interface ConfigVersion<V> {
 const historyMaxDefault = 20
 /** This many values of the default maximum size always fit in the reply to one multiRead. */
 const versionsPerRead = 4
-const historyName = 'history'
 
 /**
  * Watches the JSON configuration at `path`, which need not exist. Await `ready()` before reading.

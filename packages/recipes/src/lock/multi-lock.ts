@@ -14,6 +14,7 @@ import { type AbortSource, abortSource, onAbort, type Signal } from '../foundati
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { willBeReleased } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
+import { leasesName } from '../foundation/node-names.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { GuardedWriter } from './guarded-writer.ts'
@@ -165,7 +166,7 @@ function onePerPath<C extends ClientCodec>(locks: readonly Lock<C>[]): readonly 
   const lockByPlace = new Map<string, Lock<C>>()
   for (const lock of locks) {
     // A semaphore and a mutex with the same path are independent.
-    const place = lock instanceof Semaphore ? childPath(lock.path, 'leases') : lock.path
+    const place = lock instanceof Semaphore ? childPath(lock.path, leasesName) : lock.path
     const other = lockByPlace.get(place)
     if (other === undefined || (other instanceof QueuedLock && other.isShared))
       lockByPlace.set(place, lock)

@@ -14,6 +14,7 @@ import { onDeleted } from '../foundation/deletion-watches.ts'
 import { checkReleased, waitsAt } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
 import { createListed } from '../foundation/listed-node.ts'
+import { leasesName, locksName } from '../foundation/node-names.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { untilEvent } from '../foundation/rechecks.ts'
 import { type OwnNode, underlyingError } from '../foundation/own-node.ts'
@@ -60,7 +61,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
     this.#zk = zk
     this.#client = bytesClient(zk)
     this.#options = options
-    this.#leases = childPath(path, 'leases')
+    this.#leases = childPath(path, leasesName)
   }
 
   async acquire(options: AcquireOptions = {}): Promise<HeldLock<C>> {
@@ -189,7 +190,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
 
   #turnPlace(): Parameters<typeof reachFront>[1] {
     const value = idValue(this.#client, this.#options.id)
-    return { ...exclusive(), parent: childPath(this.path, 'locks'), kinds: lockKinds, value }
+    return { ...exclusive(), parent: childPath(this.path, locksName), kinds: lockKinds, value }
   }
 
   #limit(op: string, options: CallOptions): Limit {

@@ -26,6 +26,7 @@ import {
   writeDerived,
 } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
+import { touchedName } from '../foundation/node-names.ts'
 import { codeOf, mayResume, Setbacks, throwIfFailed, unless } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { PersistentNode, type PersistentNodeOptions } from './persistent-node.ts'
@@ -36,8 +37,6 @@ export interface PersistentTtlNodeOptions<C extends CodecChoice> extends Persist
   readonly ttlMs: number
 }
 
-/** Curator's name for the child. */
-const touchedName = 'touch'
 /** A client that may create the child must also be able to refresh it. */
 const ofChild: Derivation = { levels: 1, holding: Perms.create, added: Perms.write }
 

@@ -10,6 +10,7 @@ import { childPath } from '@quorate/client/nodes/subtree'
 import pLimit from 'p-limit'
 import { type AbortSource, abortSource, type Signal } from '../foundation/abort-source.ts'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
+import { locksName } from '../foundation/node-names.ts'
 import { hasEnded, mayResume, pause, refusalOf, Setbacks } from '../foundation/outcome.ts'
 import { carryOut, type Leadership } from '../leader/run-as-leader.ts'
 import { HeldLock } from '../lock/held-lock.ts'
@@ -26,7 +27,7 @@ export interface ItemWork<C extends ClientCodec> {
 const queueingsMax = 256
 
 export function lockPathOf(path: string, item: string): string {
-  return childPath(childPath(path, 'locks'), item)
+  return childPath(childPath(path, locksName), item)
 }
 
 export class ItemOwners<C extends ClientCodec> {
@@ -131,7 +132,7 @@ export class ItemOwners<C extends ClientCodec> {
 
   /** The lock would create them too, but only after a failed request for each. It also meets and reports any error. */
   #createParents(lockPath: string, signal: Signal): void {
-    const parents = this.#hasParent ? [lockPath] : [childPath(this.#path, 'locks'), lockPath]
+    const parents = this.#hasParent ? [lockPath] : [childPath(this.#path, locksName), lockPath]
     this.#hasParent = true
     for (const path of parents)
       this.#client.create(path, undefined, { container: true, signal }).catch(() => {})

@@ -15,6 +15,7 @@ import type { BytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
 import { childNamed, nameOf } from '../foundation/container.ts'
 import { Limit } from '../foundation/limit.ts'
+import { partyName } from '../foundation/node-names.ts'
 import { optionsClock } from '../foundation/options-clock.ts'
 import { codeOf, hasEnded, mayResume, pause, Setbacks } from '../foundation/outcome.ts'
 import { identifierIn, shallowName } from '../group/party.ts'
@@ -82,7 +83,7 @@ export class Membership {
   #settling: { readonly sinceMs: number; readonly alarm: Alarm } | undefined
 
   constructor(zk: BytesClient, path: string, settings: MemberSettings, listener: MemberListener) {
-    const party = childPath(path, 'party')
+    const party = childPath(path, partyName)
     this.#zk = zk
     this.#settings = settings
     this.#listener = listener

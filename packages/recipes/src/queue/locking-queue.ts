@@ -23,6 +23,7 @@ import { encodeValue } from '../foundation/coded-value.ts'
 import { ensurePersistent } from '../foundation/container.ts'
 import { expectRelease } from '../foundation/forgotten-locks.ts'
 import { Limit } from '../foundation/limit.ts'
+import { entriesName, takenName } from '../foundation/node-names.ts'
 import {
   codeOf,
   isInNextSession,
@@ -82,8 +83,8 @@ export class LockingQueue<V> {
     this.path = path
     this.#zk = zk
     this.#codec = codec
-    this.#entries = childPath(path, 'entries')
-    this.#taken = childPath(path, 'taken')
+    this.#entries = childPath(path, entriesName)
+    this.#taken = childPath(path, takenName)
     this.#id = utf8Encode(randomUuid(zk.world.random).replaceAll('-', ''))
     this.#names = new WaitingNames(zk, {
       path: this.#entries,

@@ -1,7 +1,7 @@
 /** Names of items with a priority, as kazoo has them: `entry-PPP-NNNNNNNNNN`. */
 import { ZooKeeperError } from '@quorate/client/core'
 import { type CzxidByName, sortByCzxid } from '../foundation/creation-order.ts'
-import { compareSequence, parseSequenced } from '../foundation/sequence.ts'
+import { compareSequence, parseSequenced, type Sequenced } from '../foundation/sequence.ts'
 
 const priorityDefault = 100
 const priorityMax = 999
@@ -17,16 +17,17 @@ export function priorityName(path: string, priority: number = priorityDefault): 
   return `entry-${String(priority).padStart(3, '0')}-`
 }
 
+/** Returns undefined for any other name. */
+export function parsePriorityName(name: string): Sequenced | undefined {
+  return priorityPattern.test(name) ? parseSequenced(name, [name.slice(0, kindLength)]) : undefined
+}
+
 /** Sorts by priority, lowest number first, and then by age. */
 export function orderByPriority(
   names: readonly string[],
   czxidByName?: CzxidByName,
 ): readonly string[] {
-  const items = names
-    .map((name) =>
-      priorityPattern.test(name) ? parseSequenced(name, [name.slice(0, kindLength)]) : undefined,
-    )
-    .filter((item) => item !== undefined)
+  const items = names.map(parsePriorityName).filter((item) => item !== undefined)
   const oldestFirst =
     czxidByName === undefined
       ? items.toSorted((a, b) => compareSequence(a.sequence, b.sequence))

@@ -18,6 +18,7 @@ import { encodeValue } from '../foundation/coded-value.ts'
 import { ensurePersistent, nameOf } from '../foundation/container.ts'
 import { type CzxidByName, sortByCzxid } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
+import { itemKind } from '../foundation/node-names.ts'
 import {
   codeOf,
   isInNextSession,
@@ -60,7 +61,7 @@ export function queue<C extends CodecChoice = 'utf8'>(
     codec: itemCodec(client, options),
     order: orderByAge,
     hasPriorities: false,
-    nameOf: () => 'qn-',
+    nameOf: () => itemKind,
   })
 }
 
@@ -83,7 +84,7 @@ export function priorityQueue<C extends CodecChoice = 'utf8'>(
 }
 
 function orderByAge(names: readonly string[], czxidByName?: CzxidByName): readonly string[] {
-  const items = sortSequenced(names, ['qn-'])
+  const items = sortSequenced(names, [itemKind])
   return (czxidByName === undefined ? items : sortByCzxid(items, czxidByName)).map(
     ({ name }) => name,
   )
