@@ -13,6 +13,8 @@ import { SubtreeError } from './subtree-error.ts'
 export const valueFileName = '.value'
 /** Marks a node without a value or children, because git keeps no empty directory. */
 export const keepFileName = '.gitkeep'
+/** The directory in which an export writes its files. While it exists, the export is incomplete. */
+export const stagingName = '.quorate-export.partial'
 
 /** A directory is read into memory, and so is the subtree that it is compared with. */
 const nodeCountMax = 100_000

@@ -18,6 +18,7 @@ import {
   keepFileName,
   lookAlikesAmong,
   nodeNameOf,
+  stagingName,
   valueFileName,
 } from './directory-format.ts'
 import { SubtreeError } from './subtree-error.ts'
@@ -62,7 +63,7 @@ export async function readDirectory(
   if (reader.hasFiles) return reader.nodes
   throw new SubtreeError(
     'DIRECTORY_EMPTY',
-    `${printableJson(directory)} has no files, apart from any whose names start with a dot. Check the path and the checkout. To delete a subtree, use "quorate shell deleteall".`,
+    `${printableJson(directory)} has no files, apart from any whose names start with a dot. Check the path and the checkout. To delete a subtree, use "quorate delete --recursive".`,
   )
 }
 
@@ -112,6 +113,8 @@ class DirectoryReader {
     for (const entry of entries) {
       const name = nodeNameOf(entry.name)
       const file = join(directory.file, entry.name)
+      if (entry.name === stagingName)
+        throw refused(file, 'it belongs to an unfinished export', 'Export to a new directory')
       if (name !== undefined) children.push([checkedName(name, file), entry])
       else if (entry.name !== valueFileName && !toolFilePattern.test(entry.name))
         this.#options.warn?.(

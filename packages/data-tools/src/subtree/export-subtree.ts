@@ -1,6 +1,13 @@
 /** Writes a subtree as the lines of an export file. */
 import { counted, type Reporter } from '../reporting.ts'
-import { type Client, headLine, isSystemPath, nodeCountMax, NodeEncoder } from './export-format.ts'
+import {
+  type Client,
+  type ExportedNode,
+  headLine,
+  isSystemPath,
+  nodeCountMax,
+  NodeEncoder,
+} from './export-format.ts'
 import { SubtreeError } from './subtree-error.ts'
 import { SubtreeReader } from './subtree-reader.ts'
 
@@ -18,8 +25,31 @@ export interface ExportOptions {
 export async function exportSubtree(
   zk: Client,
   options: ExportOptions,
-  { warn, startProgress }: Omit<Reporter, 'say'>,
+  reporter: Omit<Reporter, 'say'>,
   write: (line: string) => void,
+): Promise<number> {
+  const encoder = new NodeEncoder()
+  // A line is written when it is known whether a comma follows it.
+  let line = headLine(options.root)
+  const count = await readExport(zk, options, reporter, (node) => {
+    write(node.path === options.root ? line : `${line},`)
+    line = encoder.toJson(node)
+  })
+  write(line)
+  write(']}')
+  return count
+}
+
+/**
+ * Passes on each node of an export after its parent, and reports what is left out.
+ * @returns the number of nodes
+ * @throws SubtreeError; the error of `take`
+ */
+export async function readExport(
+  zk: Client,
+  options: ExportOptions,
+  { warn, startProgress }: Omit<Reporter, 'say'>,
+  take: (node: ExportedNode) => void,
 ): Promise<number> {
   const { root, readsAcls, skipsUnreadable } = options
   const progress = startProgress('Exporting')
@@ -37,16 +67,11 @@ export async function exportSubtree(
       warn(`Left out ${path} and its descendants: ${reason}.`)
     },
   })
-  const encoder = new NodeEncoder()
   let count = 0
-  // A line is written when it is known whether a comma follows it.
-  let line = headLine(root)
   try {
     for await (const nodes of reader.nodes(root)) {
-      for (const node of nodes) {
-        write(count++ === 0 ? line : `${line},`)
-        line = encoder.toJson(node)
-      }
+      for (const node of nodes) take(node)
+      count += nodes.length
       if (count > nodeCountMax)
         throw new SubtreeError(
           'EXPORT_TOO_LARGE',
@@ -57,8 +82,6 @@ export async function exportSubtree(
   } finally {
     progress.end()
   }
-  write(line)
-  write(']}')
   if (reader.ephemeralCount > 0)
     warn(`Left out ${counted(reader.ephemeralCount, 'ephemeral node')}.`)
   if (!reader.knowsTypes)

@@ -6,6 +6,12 @@ export type SubtreeErrorCode =
   | 'EXPORT_UNREADABLE'
   /** The subtree has too many nodes. Export it in parts, or take a backup. */
   | 'EXPORT_TOO_LARGE'
+  /** The directory of an export has files, apart from those whose names start with a dot. Choose another one. */
+  | 'EXPORT_DIRECTORY_IN_USE'
+  /** The directory of an export cannot be written. Check its path, its permissions and the free disk space. */
+  | 'EXPORT_DIRECTORY_UNWRITABLE'
+  /** A node's name cannot be the name of a file. Rename the node, or export to a file. */
+  | 'EXPORT_NAME_REFUSED'
   /** The directory or one of its files is missing or cannot be read. Nothing was written. */
   | 'DIRECTORY_UNREADABLE'
   /** The directory has no files to apply. Check the path and the checkout. Nothing was written. */

@@ -1,0 +1,115 @@
+/** `quorate export --directory`, against one server. */
+import assert from 'node:assert/strict'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { after, describe, it } from 'node:test'
+import { Perms, ZooKeeper } from '@quorate/client'
+import { config, lockingQueue, oncePerFiring, queue, Semaphore } from '@quorate/recipes'
+import { startServer } from '@quorate/testkit'
+import { run as exportCommand } from '../../src/export/export-command.ts'
+import { scratchFolder } from '../scratch-folder.ts'
+import { runTool, type ToolRun } from '../tool-run.ts'
+
+const scratch = scratchFolder()
+const server = await startServer({ settings: { extendedTypesEnabled: 'true' } })
+const zk = new ZooKeeper(server.connectString, { codec: 'bytes' })
+after(async () => {
+  await zk.close()
+  await server[Symbol.asyncDispose]()
+})
+
+/** Exports the path to the directory of the same name in the scratch folder. */
+function exported(path: string, ...args: string[]): Promise<ToolRun> {
+  const target = ['--directory', join(scratch, path), '--server', server.connectString]
+  return runTool(exportCommand, [path, ...target, ...args])
+}
+
+function filesOf(path: string): Record<string, string> {
+  const directory = join(scratch, path)
+  const files = readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+  return Object.fromEntries(
+    files.map((file) => [file.slice(directory.length + 1), readFileSync(file, 'latin1')]),
+  )
+}
+
+async function createAll(textByPath: Readonly<Record<string, string | null>>): Promise<void> {
+  for (const [path, text] of Object.entries(textByPath))
+    await zk.create(path, text === null ? null : Buffer.from(text, 'latin1'))
+}
+
+describe('export --directory', () => {
+  it('writes a file for each persistent node', async () => {
+    await createAll({
+      '/app': 'top',
+      '/app/db': null,
+      '/app/db/url': 'a\r\n\u00FF',
+      '/app/empty': '',
+      '/app/null': null,
+      '/app/.value': 'x',
+    })
+    await zk.create('/app/db/url/session', null, { ephemeral: true })
+    const { code, output, notices } = await exported('/app')
+    assert.deepEqual(filesOf('/app'), {
+      '.value': 'top',
+      'db/url': 'a\r\n\u00FF',
+      empty: '',
+      'null/.gitkeep': '',
+      '%.value': 'x',
+    })
+    assert.equal(code, 0)
+    assert.match(output, /^Exported 6 nodes to /)
+    assert.deepEqual(notices, ['quorate export: Left out 1 ephemeral node.'])
+  })
+
+  it("leaves out recipes' own nodes, but not a configuration below a container", async () => {
+    await createAll({ '/mixed': null, '/mixed/history': 'mine' })
+    await using settings = config(zk, '/mixed/team/settings', {
+      schema: { parse: (value: unknown) => value },
+    })
+    await settings.set({ size: 1 })
+    await settings.set({ size: 2 })
+    await queue(zk, '/mixed/mail').put('a')
+    await lockingQueue(zk, '/mixed/work').put('b')
+    await oncePerFiring(zk, '/mixed/job').run('first', () => {})
+    await new Semaphore(zk, '/mixed/pool', 1).acquire()
+    await zk.create('/mixed/lease', null, { ttl: 3_600_000 })
+    const { notices } = await exported('/mixed')
+    assert.deepEqual(filesOf('/mixed'), {
+      history: 'mine',
+      'team/settings': '{"size":2}',
+      'team/.value': '',
+      mail: '',
+      work: '',
+    })
+    assert.match(notices.join(), /Left out \d+ recipe nodes/)
+  })
+
+  it('creates nothing if a node is missing or unreadable', async () => {
+    await createAll({ '/closed': 'a' })
+    await zk.create('/closed/secret', null, {
+      acl: [{ perms: Perms.write, id: { scheme: 'world', id: 'anyone' } }],
+    })
+    for (const path of ['/missing', '/closed']) {
+      assert.match((await exported(path)).notices.join(), /EXPORT_UNREADABLE/)
+      assert.ok(!existsSync(join(scratch, path)))
+    }
+    assert.equal((await exported('/closed', '--skip-unreadable')).code, 0)
+    assert.deepEqual(filesOf('/closed'), { '.value': 'a' })
+  })
+
+  it('refuses a directory with files before it reads the subtree', async () => {
+    mkdirSync(join(scratch, 'used'))
+    writeFileSync(join(scratch, 'used/notes'), 'mine')
+    const { code, notices } = await exported('/used')
+    assert.equal(code, 1)
+    assert.match(notices.join(), /contains "notes".*EXPORT_DIRECTORY_IN_USE/)
+  })
+
+  it('cannot be combined with --output', async () => {
+    const { code, notices } = await exported('/app', '--output', join(scratch, 'app.json'))
+    assert.equal(code, 2)
+    assert.match(notices.join(), /only one of --output and --directory/)
+  })
+})
