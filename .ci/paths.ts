@@ -189,7 +189,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/recipes': recipes,
   'interop/scaling': joining,
   'interop/security': [security, source('cli', 'certificates connection'), source('client', 'auth'), source('config', 'security'), source('replica', 'audit'), source('server', 'audit secrets features/secrets')],
-  'interop/services': [recipes, 'docs/recipes', 'packages/client/README.md'],
+  'interop/services': [recipes, source('cli', 'scripting'), 'docs/recipes', 'packages/client/README.md'],
   'interop/shards': [source('recipes', 'cache foundation lock node partitioner')],
   'interop/shadow': [source('cli', 'shadow'), source('consensus', 'zab'), source('server', 'shadow-replica.ts')],
   'interop/stalls': [source('log', 'disk'), source('replica', 'change-journal persistence'), source('server', 'disk storage')],

@@ -13,6 +13,7 @@ import org.apache.curator.retry.RetryNTimes;
 import org.apache.curator.x.discovery.ServiceDiscovery;
 import org.apache.curator.x.discovery.ServiceDiscoveryBuilder;
 import org.apache.curator.x.discovery.ServiceInstance;
+import org.apache.curator.x.discovery.ServiceProvider;
 import org.apache.curator.x.discovery.UriSpec;
 
 /**
@@ -71,6 +72,9 @@ public class CuratorData {
             case "typed discovery":
                 discoverTyped();
                 break;
+            case "registered":
+                findRegistered();
+                break;
             default:
                 throw new IllegalArgumentException(recipe);
         }
@@ -106,6 +110,22 @@ public class CuratorData {
             check(other.isEnabled());
             check(other.buildUriSpec().equals("http://10.0.0.1:8081/"));
             until(() -> client.checkExists().forPath(consumed + "/met") != null);
+        }
+    }
+
+    /** Expects the two instances of `quorate register`, of which one is disabled. */
+    private void findRegistered() throws Exception {
+        try (ServiceDiscovery<Object> discovery = ServiceDiscoveryBuilder.builder(Object.class)
+                .client(client).basePath(shared).build()) {
+            discovery.start();
+            check(List.copyOf(discovery.queryForNames()).equals(List.of("web")));
+            check(discovery.queryForInstances("web").size() == 2);
+            ServiceProvider<Object> provider = discovery.serviceProviderBuilder().serviceName("web").build();
+            provider.start();
+            for (int i = 0; i < rounds; i++) {
+                ServiceInstance<Object> found = provider.getInstance();
+                check(found.getAddress().equals("10.0.0.5") && found.getPort() == 80);
+            }
         }
     }
 

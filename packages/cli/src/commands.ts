@@ -34,6 +34,7 @@ const rowsByGroup: Readonly<Record<string, readonly Row[]>> = {
     ['history', 'list the earlier values of a node, or restore one', () => import('./scripting/history-command.ts')],
     ['lock', 'run a command while holding a lock', locks('lock')],
     ['elect', 'campaign for leadership, or observe the leader', locks('elect')],
+    ['register', 'list a service instance while a command runs and is healthy', () => import('./scripting/register/register-command.ts')],
     ['jobs', 'show the recent firings of scheduled jobs', () => import('./scripting/jobs-command.ts')],
     ['shell', 'run zkCli commands, interactively or from a script', () => import('./shell/shell-command.ts')],
     ['export', 'write a subtree as JSON', () => import('./export/export-command.ts')],

@@ -7,7 +7,7 @@ type Guess = readonly [typed: string, commandLine: string, inShell?: string]
 const shellOnly =
   'addWatch config delquota getAcl getAllChildrenNumber getEphemerals listquota reconfig setAcl setquota sync whoami'
 const commandLineOnly =
-  'accept-loss backup bench certificates completion convert debug drain du elect ensemble export grants import jobs leave limits lock locks log partitions recover reload restore server sessions shadow simulate snapshot status test-servers top transfer-leader undo users'
+  'accept-loss backup bench certificates completion convert debug drain du elect ensemble export grants import jobs leave limits lock locks log partitions recover register reload restore server sessions shadow simulate snapshot status test-servers top transfer-leader undo users'
 
 /** `|` separates alternatives. The longest match wins. Each command also stands for itself where it does not exist. */
 // prettier-ignore
@@ -36,7 +36,8 @@ export const guesses: readonly Guess[] = [
   ['member remove|force-leave|operator raft remove-peer', 'quorate leave --id ID'],
   ['member update|member promote', 'quorate shell reconfig', 'reconfig'],
   ['move-leader|operator raft transfer-leader', 'quorate transfer-leader'],
-  ['maint', 'quorate drain'],
+  ['maint', 'quorate drain|quorate register PATH --disable ID'],
+  ['services|service|catalog|deregister', 'quorate register PATH --port N|quorate register PATH --list'],
   ['monitor', 'quorate top|journalctl -fu quorate'],
   ['logs', 'journalctl -u quorate|quorate log DATADIR'],
   ['start|start-foreground|run|serve|agent|server start|server start-foreground', 'quorate server ZOO.CFG|systemctl start quorate'],

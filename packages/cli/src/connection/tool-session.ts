@@ -1,4 +1,5 @@
 /** The client session of a command. */
+import { addAbortListener } from 'node:events'
 import { type Acl, ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
 import { parseConnectString } from '@quorate/client/connection/connect-string'
 import { reasonOf } from '@quorate/data-tools/reporting'
@@ -57,6 +58,8 @@ export interface SessionArguments {
   readonly loaded?: ConnectionSecurity
   /** From `--acl`. */
   readonly defaultAcl?: readonly Acl[]
+  /** Closes the client at once, even if it is still connecting. */
+  readonly signal?: AbortSignal
 }
 
 /** @throws Error that says which argument is wrong */
@@ -76,7 +79,7 @@ export function sessionArgumentsOf(
  * @throws DataToolError SERVER_UNREACHABLE or LOGIN_FAILED; ConnectionOptionError
  */
 export async function withSession<Result>(
-  { servers, timeoutMs, flags, loaded, defaultAcl }: SessionArguments,
+  { servers, timeoutMs, flags, loaded, defaultAcl, signal }: SessionArguments,
   { warn }: Messages,
   work: (zk: Client, credentials: ConnectionSecurity) => Promise<Result>,
   options: Omit<ZooKeeperOptions<'bytes'>, 'codec'> = {},
@@ -93,6 +96,7 @@ export async function withSession<Result>(
     ...options,
     codec: 'bytes',
   })
+  using _ = signal && addAbortListener(signal, () => void zk.close({ deadlineMs: 0 }))
   try {
     await openSession(zk, { servers, timeoutMs }, credentials, warn)
     return await work(zk, credentials)

@@ -16,6 +16,8 @@ export type ScriptErrorCode =
   | 'FORGET_UNCONFIRMED'
   /** `quorate jobs` found no job at or below the path. A job appears with its first firing. */
   | 'JOB_NOT_FOUND'
+  /** An instance has not followed `quorate register --disable` or `--enable` within `--timeout`. The request stays stored. */
+  | 'INSTANCE_UNCHANGED'
   /** An unanswered write may have been applied. Read the node before retrying. */
   | 'OUTCOME_UNKNOWN'
   /** The lock or leadership was not acquired within `--wait`, so the command was not run. */
@@ -69,7 +71,7 @@ const exits: Readonly<
   },
   124: {
     meaning: 'the time in --wait or --time-limit has passed',
-    codes: ['LOCK_TIMEOUT', 'COMMAND_TIMEOUT'],
+    codes: ['LOCK_TIMEOUT', 'COMMAND_TIMEOUT', 'INSTANCE_UNCHANGED'],
   },
   125: { meaning: 'the lock or leadership was lost', codes: ['LOCK_LOST'] },
   126: { meaning: 'COMMAND cannot be executed', codes: ['COMMAND_NOT_EXECUTABLE'] },

@@ -6,10 +6,14 @@ import type { CallOptions, Schema, ValueCodec } from '@quorate/client/core'
 import { childPath } from '@quorate/client/nodes/subtree'
 import { cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
+import { encodeValue } from '../foundation/coded-value.ts'
 import { childNamed } from '../foundation/container.ts'
+import { Limit } from '../foundation/limit.ts'
 import { unless } from '../foundation/outcome.ts'
 import { randomUuid } from '../foundation/uuid.ts'
-import { PersistentNode } from '../node/persistent-node.ts'
+import type { PersistentNode } from '../node/persistent-node.ts'
+import { DisabledMark } from './disabled-mark.ts'
+import { InstanceNode } from './instance-node.ts'
 import { withJavaClass } from './java-payload.ts'
 import {
   instanceCodec,
@@ -75,25 +79,31 @@ export class ServiceDiscovery<P> {
   /**
    * Registers an instance and resolves when its node exists. It stays registered until the
    * registration is closed or the client ends, also across a renewal of the session.
+   * An operator can take it out of rotation with `quorate register --disable`.
    * If the deadline or signal ends the wait, the registration is withdrawn.
    * @throws ZooKeeperError InvalidValue if the schema rejects the payload
    * @throws TypeError if `uriSpec` has unbalanced braces
    */
   async register(instance: NewInstance<P>, options: CallOptions = {}): Promise<Registration<P>> {
     const complete = this.#complete(instance)
-    const path = childNamed(childPath(this.basePath, complete.name), complete.id)
-    const node = new PersistentNode(this.#zk, path, complete, {
-      codec: this.#codec,
-      mode: { ephemeral: true },
-    })
+    const servicePath = childPath(this.basePath, complete.name)
+    const path = childNamed(servicePath, complete.id)
+    encodeValue(this.#codec, path, complete)
+    using limit = Limit.ofCall(this.#zk.world, options, { op: 'register', path })
+    const mark = new DisabledMark(this.#zk, { path: servicePath, id: complete.id })
+    let node: InstanceNode<P> | undefined
     try {
-      await node.ready(options)
+      await mark.ready(limit)
+      node = new InstanceNode(this.#zk, path, complete, { codec: this.#codec, mark })
+      await limit.resultOf(node.ready(limit.call))
+      return new Registration(complete, node)
     } catch (error) {
       // Not awaited: while disconnected, the removal keeps trying until the session ends.
-      node.close().catch(() => {})
+      node?.close().catch(() => {})
       throw error
+    } finally {
+      void Promise.resolve(node?.ended).then(() => mark[Symbol.asyncDispose]())
     }
-    return new Registration(complete, node)
   }
 
   /**

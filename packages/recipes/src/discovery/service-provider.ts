@@ -4,7 +4,8 @@
  * While the client is disconnected, the provider uses the instances that it last saw. Most of them probably still work, and the others are
  * detected by their errors.
  */
-import type { CallOptions } from '@quorate/client/core'
+import { type CallOptions, type World, ZooKeeperError } from '@quorate/client/core'
+import { childPath } from '@quorate/client/nodes/subtree'
 import type { Cache } from '../cache/cache.ts'
 import { optionsClock } from '../foundation/options-clock.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
@@ -51,6 +52,8 @@ export class ServiceProvider<P>
     this.#strategy = strategyOf(options.strategy ?? 'roundRobin', zk.world.random)
     this.#down = new DownInstances(optionsClock(zk.world.clock), options.down ?? {})
     this.#filter = options.filter ?? (() => true)
+    // The cache reports its own failure.
+    warnOfUnreadable(instances, zk.world).catch(() => {})
   }
 
   /** Resolves when the instances have been loaded. There may be none. */
@@ -64,9 +67,16 @@ export class ServiceProvider<P>
   }
 
   /**
-   * All registered instances, ordered by id. Nodes that do not contain a valid instance are
-   * omitted.
+   * The sorted names of the entries that are omitted from {@link instances}: they may not be read, are not an instance's JSON, or have a
+   * payload that the schema rejects. Each also causes one warning, which has the reason.
    */
+  get unreadable(): readonly string[] {
+    const cache = this.#cache
+    const isUnreadable = (name: string): boolean => !cache.node(childPath(cache.path, name))
+    return cache.children().filter(isUnreadable).toSorted()
+  }
+
+  /** All registered instances, ordered by id, except the {@link unreadable} ones. */
   get instances(): readonly ServiceInstance<P>[] {
     return this.#candidates.map(({ instance }) => instance)
   }
@@ -158,6 +168,23 @@ export class ServiceProvider<P>
     const recount = (it: Candidate<P>): Candidate<P> =>
       it.instance.id === id ? this.#candidateOf(it.instance) : it
     this.#sorted = { revision, candidates: candidates.map(recount) }
+  }
+}
+
+/** Warns once for each entry, until it is deleted or becomes valid. */
+async function warnOfUnreadable<V>(instances: Cache<V>, world: World): Promise<void> {
+  const reported = new Set<string>()
+  for await (const change of instances) {
+    const { path } = change
+    if (change.type !== 'invalid') reported.delete(path)
+    else if (path !== instances.path && !reported.has(path)) {
+      reported.add(path)
+      const { code, cause, message: reason } = change.error as ZooKeeperError
+      // The message of a syntax error quotes the value, which may be secret.
+      const why = cause instanceof SyntaxError ? 'It is not JSON.' : reason.replace(`${code}: `, '')
+      const message = `The service provider skips ${path}. ${why}`
+      world.warn?.(new ZooKeeperError(code, { path, message, cause }))
+    }
   }
 }
 
