@@ -8,6 +8,8 @@ export interface CachedNode<V> {
   readonly version: number
   readonly czxid: Zxid
   readonly mzxid: Zxid
+  /** When this version was written, in ms since the Unix epoch. */
+  readonly mtime: number
   /** The id of the owning session, or 0n if the node is not ephemeral. */
   readonly ephemeralOwner: bigint
 }

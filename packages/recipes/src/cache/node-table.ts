@@ -36,6 +36,10 @@ export class TableNode<V> implements CachedNode<V> {
     this.seenIn = seenIn
   }
 
+  get mtime(): number {
+    return this.#mtime
+  }
+
   /** Has the public fields only, and no bigint, which `JSON.stringify` refuses. */
   toJSON(): object {
     const { path, value, version, czxid, mzxid } = this

@@ -3,7 +3,8 @@
  *
  * 1. A value that the schema rejects is never written or exposed by this recipe. The last valid value stays in effect.
  * 2. Every write also stores its version in `<path>/history/<version>`, in the same transaction. A version that another client wrote
- *    without a history entry gets one on the next write, if it is still the current version.
+ *    without a history entry gets one on the next write, if it is still the current version. An object also remembers the versions
+ *    that it has seen, so it can return to one that has no entry.
  * 3. Every write is conditional on the version that it was based on, so that no writer unknowingly overwrites another's change.
  * 4. A history entry gets the ACL of the configuration's node. A writer that cannot create such an entry writes only the value, and
  *    reports that.
@@ -18,6 +19,7 @@ import {
 import { childPath } from '@quorate/client/nodes/subtree'
 import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
+import type { CachedNode } from '../cache/cache-change.ts'
 import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { decodeValue, encodeValue } from '../foundation/coded-value.ts'
@@ -29,6 +31,14 @@ import { codeOf, isTransient, mayHaveBeenApplied } from '../foundation/outcome.t
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { areEqual, pauseAfterConflict, pauseMs } from '../counter/conditional-write.ts'
 import { type NodeAcl, ofParent, ofVersion, repairParent, repairVersions } from './history-acl.ts'
+import {
+  entryNames,
+  historyChange,
+  historyMaxDefault,
+  historyPathOf,
+  type Present,
+  versionPathOf,
+} from './history-entries.ts'
 
 /** Options of {@link config}. */
 export interface ConfigOptions<V> {
@@ -46,11 +56,10 @@ export interface ConfigOptions<V> {
 export interface ConfigVersion<V> {
   readonly version: number
   readonly value: V
-  /** When the history entry was created, in ms since the Unix epoch. */
+  /** When the version was written or its history entry was created, in ms since the Unix epoch. */
   readonly time: number
 }
 
-const historyMaxDefault = 20
 /** This many values of the default maximum size always fit in the reply to one multiRead. */
 const versionsPerRead = 4
 
@@ -67,11 +76,6 @@ interface Write {
   readonly acceptsIdenticalWrite: boolean
 }
 
-interface Present {
-  readonly bytes: Uint8Array | null
-  readonly version: number
-}
-
 /**
  * A typed, validated and watched configuration in one node, with a version history. Create one with
  * {@link config}.
@@ -83,7 +87,8 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   readonly #codec: ValueCodec<V>
   readonly #cache: Cache<V>
   readonly #following: Promise<void>
-  #last: { readonly value: V; readonly version: number } | undefined
+  /** The latest valid versions of the present node, oldest first. */
+  #seen: readonly CachedNode<V>[] = []
   /** Whether this object has seen that the node is missing, so that the default has been the right value. */
   #wasMissing = false
   #hasCacheEnded = false
@@ -215,14 +220,27 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     }
   }
 
-  /** Returns the retained versions, newest first. Versions that the schema rejects are omitted. */
+  /**
+   * Returns the retained versions, newest first. They include those that other tools wrote while
+   * this object was watching. Versions that the schema rejects are omitted.
+   */
   async history(options: CallOptions = {}): Promise<readonly ConfigVersion<V>[]> {
     using limit = this.#limit('history', options)
     return await this.#history(limit)
   }
 
   async #history(limit: Limit): Promise<readonly ConfigVersion<V>[]> {
-    const names = (await this.#historyNames(limit)).toReversed()
+    const stored = await this.#storedVersions(limit)
+    // A closed object no longer catches up, but can still read the entries.
+    await this.#cache.caughtUp(limit.call).catch(() => limit.check())
+    const seen = this.#seen
+      .filter(({ version }) => !stored.some((entry) => entry.version === version))
+      .map(({ version, value, mtime }) => ({ version, value, time: mtime }))
+    return [...stored, ...seen].toSorted((a, b) => b.version - a.version)
+  }
+
+  async #storedVersions(limit: Limit): Promise<readonly ConfigVersion<V>[]> {
+    const names = await entryNames(this.#zk, this.path, limit)
     const requests = names.map((name) => ({ get: childPath(this.#historyPath, name) }))
     const reads = []
     for (let at = 0; at < requests.length; at += versionsPerRead) {
@@ -268,7 +286,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   /** The current value or, if the node's data is invalid, the last valid one. */
   get #valid(): { readonly value: V; readonly version: number } | undefined {
     const node = this.#cache.node(this.path)
-    return node ?? (this.#cache.size === 0 ? undefined : this.#last)
+    return node ?? (this.#cache.size === 0 ? undefined : this.#seen.at(-1))
   }
 
   /** Whether the node's data is invalid or unreadable, and no earlier value can stay in effect. */
@@ -287,7 +305,11 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   get #historyPath(): string {
-    return childPath(this.path, historyName)
+    return historyPathOf(this.path)
+  }
+
+  get #historyMax(): number {
+    return this.#options.historyMax ?? historyMaxDefault
   }
 
   #limit(op: string, options: CallOptions): Limit {
@@ -299,14 +321,21 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
       for await (const change of this.#cache.changes()) {
         this.#problem = change.type === 'invalid' ? change.error : undefined
         if (change.type === 'removed') {
-          this.#last = undefined
+          this.#seen = []
           this.#wasMissing = true
-        } else if (change.type !== 'invalid') this.#last = change.node
+        } else if (change.type !== 'invalid') this.#remember(change.node)
       }
     } catch (error) {
       this.#problem = error
     }
     this.#hasCacheEnded = true
+  }
+
+  #remember(node: CachedNode<V>): void {
+    const oldest = node.version + 1 - this.#historyMax
+    const isEarlier = ({ czxid, version }: CachedNode<V>): boolean =>
+      czxid === node.czxid && version >= oldest && version < node.version
+    this.#seen = [...this.#seen.filter(isEarlier), node]
   }
 
   /** A cache reports no change for a node that is missing from the start. */
@@ -340,12 +369,6 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   async #shown(written: number, limit: Limit): Promise<number> {
     await this.#cache.caughtUp(limit.call).catch(() => {})
     return written
-  }
-
-  /** The names of the history nodes, oldest first. */
-  async #historyNames(limit: Limit): Promise<readonly string[]> {
-    const names = (await limit.ifExists(this.#zk.children(this.#historyPath, limit.call))) ?? []
-    return names.filter((name) => /^\d{10}$/.test(name)).toSorted((a, b) => Number(a) - Number(b))
   }
 
   /**
@@ -395,7 +418,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     if (present === undefined) {
       const transaction = zk.transaction().create(this.path, bytes)
       transaction.create(this.#historyPath, null, { acl: withPerms(zk.defaultAcl, ofParent) })
-      await transaction.create(this.#versionPath(0), bytes).commit(limit.call)
+      await transaction.create(versionPathOf(this.path, 0), bytes).commit(limit.call)
       return
     }
     const obstacle = await this.#tryWithHistory(present, bytes, limit)
@@ -451,7 +474,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   ): Promise<void> {
     const parent = this.#historyPath
     const [names] = await Promise.all([
-      this.#historyNames(limit),
+      entryNames(this.#zk, this.path, limit),
       repairParent(this.#zk, parent, nodeAcl, limit),
     ])
     await repairVersions(this.#zk, { parent, names }, nodeAcl, limit)
@@ -460,29 +483,12 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     transaction.set(this.path, bytes, { version: present.version })
     if (names.length === 0 && (await this.#zk.exists(this.#historyPath, limit.call)) === null)
       transaction.create(this.#historyPath, null, { acl: nodeAcl.derive(ofParent) })
-    // History entries above the current version belong to a node that this one was copied from, so the whole history is discarded.
-    const isCopied = names.some((name) => Number(name) > present.version)
-    if (isCopied) for (const name of names) transaction.delete(childPath(this.#historyPath, name))
-    const kept = isCopied ? [] : [...names]
-    if (!kept.includes(nameOf(present.version))) {
-      transaction.create(this.#versionPath(present.version), present.bytes, { acl })
-      kept.push(nameOf(present.version))
-    }
-    transaction.create(this.#versionPath(present.version + 1), bytes, { acl })
-    const { historyMax = historyMaxDefault } = this.#options
-    const surplus = kept.slice(0, Math.max(0, kept.length + 1 - historyMax))
-    for (const name of surplus) transaction.delete(childPath(this.#historyPath, name))
+    const change = historyChange({ path: this.path, names }, present, bytes, this.#historyMax)
+    for (const path of change.deleted) transaction.delete(path)
+    for (const entry of change.created) transaction.create(entry.path, entry.bytes, { acl })
     await transaction.commit(limit.call)
-  }
-
-  #versionPath(version: number): string {
-    return childPath(this.#historyPath, nameOf(version))
   }
 }
 
 /** The errors of a transaction that lost to a concurrent writer. */
 const conflicts: ReadonlySet<string> = new Set(['BadVersion', 'NodeExists', 'NoNode', 'NotEmpty'])
-
-function nameOf(version: number): string {
-  return String(version).padStart(10, '0')
-}

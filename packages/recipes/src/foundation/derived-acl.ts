@@ -99,7 +99,8 @@ function ancestorAcl({ levels, holding, added }: Derivation): readonly Acl[] {
   return [{ perms: added, id: { scheme: 'ancestor', id: `${levels}:${holding}` } }]
 }
 
-async function unmask(
+/** The ACL with the hashes that the server has hidden, or undefined if this client does not know them. */
+export async function unmask(
   zk: BytesClient,
   acl: readonly Acl[],
   limit: Limit,

@@ -163,6 +163,29 @@ describe('a configuration', () => {
     )
   })
 
+  it('goes back to a version that another tool wrote while it was watching', limits, async () => {
+    await other.create(path, '{"rps":1}', { createParents: true })
+    await using one = config(zk, path, { schema, historyMax: 3 })
+    for (const rps of [2, 3, 4]) {
+      await one.history()
+      await other.set(path, `{"rps":${rps}}`)
+    }
+    const rates = async () => (await one.history()).map(({ value }) => value.rps)
+    assert.deepEqual(await rates(), [4, 3, 2])
+    assert.deepEqual(await zk.children(path), [])
+    await one.rollBack(1)
+    assert.deepEqual(await rates(), [2, 4, 3])
+  })
+
+  it('forgets the versions that it has seen of a node that was deleted', limits, async () => {
+    await other.create(path, '{"rps":1}', { createParents: true })
+    await other.set(path, '{"rps":2}')
+    await using one = config(zk, path, { schema })
+    await one.ready()
+    await other.transaction().delete(path).create(path, '{"rps":3}').commit()
+    await assert.rejects(one.rollBack(1), { code: 'NoVersion' })
+  })
+
   it(
     'is written where a copy of it, with its history, begins at version 0 again',
     limits,

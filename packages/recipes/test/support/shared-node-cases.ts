@@ -192,12 +192,15 @@ export const sharedNodeCases: Record<string, (scene: Scene) => Promise<void>> = 
     await owner.setAcl(path, acl)
     await using settings = r.config(knowing(first), path, { schema })
     const problem = (): string | undefined => settings.historyProblem?.code
+    await settings.ready()
     await settings.set('one')
     assert.equal(problem(), 'HistoryIncomplete')
     await write(owner, path, 'two')
     await settings.set('three')
     assert.equal(problem(), undefined)
-    assert.equal((await settings.history()).length, 3)
+    // It may not read the first entry, but has seen that version itself.
+    assert.equal((await settings.history()).length, 4)
+    assert.equal((await historyOf(first, path)).length, 3)
     assert.equal(problem(), 'HistoryIncomplete')
   },
 

@@ -119,9 +119,9 @@ const configMutants: readonly Mutant[] = [
     explanation: 'A configuration version is written but not added to the history.',
     edits: [
       {
-        file: 'recipes/src/config/config.ts',
-        original: 'transaction.create(this.#versionPath(present.version + 1), bytes, { acl })',
-        replacement: '',
+        file: 'recipes/src/config/history-entries.ts',
+        original: 'present.version, present.version + 1]',
+        replacement: 'present.version]',
       },
     ],
   },
@@ -131,8 +131,8 @@ const configMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'recipes/src/config/config.ts',
-        original: 'this.#last = change.node',
-        replacement: 'this.#last ??= change.node',
+        original: 'this.#seen.at(-1)',
+        replacement: 'this.#seen[0]',
       },
     ],
   },
