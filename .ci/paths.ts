@@ -150,6 +150,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/accept-loss': [files, source('cli', 'accept-loss'), source('data-tools', 'accept-loss history')],
   'interop/access': [grants, source('client', 'auth')],
   'interop/access-effects': [grants, source('server', 'features/diagnosis')],
+  'interop/balancer': [source('cli', 'apply scripting'), source('data-tools', 'subtree'), source('recipes', 'cache discovery'), 'docs/guides/without-a-client.md'],
   'interop/bucket': backups,
   'interop/bulk-history': history,
   'interop/chart-values': 'deploy/helm',

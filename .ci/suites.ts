@@ -132,6 +132,7 @@ const interopRows = (): readonly Row[] => [
   ['interop/directory', 130, 'heavy', interop('damage/directory')],
   ['interop/access', 220, 'light', interop('access/!(effects)')],
   ['interop/access-effects', 90, 'heavy', interop('access/effects')],
+  ['interop/balancer', 130, 'light', interop('balancer/*')],
   ['interop/bucket', 75, 'light', interop('bucket/*', 'minio')],
   ['interop/clickhouse', 135, 'heavy', interop('clickhouse/replicas', 'clickhouse')],
   ['interop/chart-values', 15, 'light', interop('deploy/chart-values', 'kubernetes')],
