@@ -57,6 +57,7 @@ const allow = {
   console: ['protocol', 'admin'],
   'data-tools': [
     'client',
+    'recipes',
     'protocol',
     'tree',
     'consensus',

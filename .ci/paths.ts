@@ -155,7 +155,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/bulk-history': history,
   'interop/chart-values': 'deploy/helm',
   'interop/clickhouse': [requests, source('replica', 'hold keeper')],
-  'interop/client': [client, requests, source('cli', 'arguments connection scripting shell terminal')],
+  'interop/client': [client, requests, source('cli', 'apply arguments connection scripting shell terminal'), source('data-tools', 'subtree')],
   'interop/console': [source('admin'), source('console'), source('server', 'features/diagnosis'), 'scripts/build-console.ts'],
   'interop/continuity': [consensus, maintenance],
   'interop/crash': [files, space],

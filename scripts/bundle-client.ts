@@ -37,8 +37,8 @@ const scripts: readonly Script[] = [
   { name: 'status', modules: /^\.\/status\//, commands: ['status'] },
   {
     name: 'subtrees',
-    modules: /^\.\/(export|import|undo)\//,
-    commands: ['export', 'import', 'undo'],
+    modules: /^\.\/(apply|export|import|undo)\//,
+    commands: ['apply', 'export', 'import', 'undo'],
   },
   {
     name: 'admin',

@@ -37,6 +37,7 @@ const rowsByGroup: Readonly<Record<string, readonly Row[]>> = {
     ['register', 'list a service instance while a command runs and is healthy', () => import('./scripting/register/register-command.ts')],
     ['jobs', 'show the recent firings of scheduled jobs', () => import('./scripting/jobs-command.ts')],
     ['shell', 'run zkCli commands, interactively or from a script', () => import('./shell/shell-command.ts')],
+    ['apply', 'make a subtree equal to a directory of files', () => import('./apply/apply-command.ts')],
     ['export', 'write a subtree as JSON', () => import('./export/export-command.ts')],
     ['import', 'create a subtree from JSON', () => import('./import/import-command.ts')],
   ],

@@ -7,7 +7,7 @@ type Guess = readonly [typed: string, commandLine: string, inShell?: string]
 const shellOnly =
   'addWatch config delquota getAcl getAllChildrenNumber getEphemerals listquota reconfig setAcl setquota sync whoami'
 const commandLineOnly =
-  'accept-loss backup bench certificates completion convert debug drain du elect ensemble export grants import jobs leave limits lock locks log partitions recover register reload restore server sessions shadow simulate snapshot status test-servers top transfer-leader undo users'
+  'accept-loss apply backup bench certificates completion convert debug drain du elect ensemble export grants import jobs leave limits lock locks log partitions recover register reload restore server sessions shadow simulate snapshot status test-servers top transfer-leader undo users'
 
 /** `|` separates alternatives. The longest match wins. Each command also stands for itself where it does not exist. */
 // prettier-ignore
@@ -71,7 +71,7 @@ export const optionByGuess: ReadonlyMap<string, string> = new Map(Object.entries
 
 /** The commands and options that can lose data, access or a member. */
 const destructive =
-  /^(?:accept-|convert|del|drain|import|leave|merge|move|reconfig|recover|remove|restore|revoke|rotate|set|undo|commit|force|forget|truncate|yes)/
+  /^(?:accept-|apply|convert|del|drain|import|leave|merge|move|reconfig|recover|remove|restore|revoke|rotate|set|undo|commit|force|forget|truncate|yes)/
 
 /** A destructive name is offered only if the word differs from it by one edit, and not in its first letter. */
 export function nearMiss(word: string, names: readonly string[]): string | undefined {

@@ -112,6 +112,10 @@ export async function withSession<Result>(
   }
 }
 
+export function hasLogin({ digest, sasl, tls }: ConnectionSecurity): boolean {
+  return (digest ?? sasl ?? tls?.cert) !== undefined
+}
+
 type Target = Pick<SessionArguments, 'servers' | 'timeoutMs'>
 
 /** Waits for servers that are down, but not for those that all refuse the TLS settings. */

@@ -1,5 +1,5 @@
 /** The arguments of `quorate import`. */
-import { type Existing, existingChoices } from '@quorate/data-tools/subtree/subtree-writer'
+import { type Existing, existingChoices } from '@quorate/data-tools/subtree/import-advice'
 import { checkedPath } from '@quorate/protocol/client/checked-path'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { checkInputName } from '../backup/piped-input.ts'
@@ -9,6 +9,7 @@ import {
   sessionArgumentsOf,
   sessionOptions,
 } from '../connection/tool-session.ts'
+import { conflictExitCode } from './plan-report.ts'
 import { writeLimitOptions, type WriteLimits, writeLimitsOf } from './write-limits.ts'
 
 export interface ImportArguments extends SessionArguments, WriteLimits {
@@ -25,8 +26,8 @@ export const importSyntax: Syntax<ImportArguments> = defineSyntax({
   usage: ['FILE [options]'],
   description: `Creates the nodes in a file from "quorate export", which may be gzipped. "-"
 reads standard input, through a temporary file in TMPDIR. The whole file is
-validated before anything is written. The import is not atomic, and never
-deletes a node or lowers a sequence counter.`,
+validated before anything is written. The import is one transaction if it fits,
+and never deletes a node or lowers a sequence counter.`,
   operandsMax: 1,
   options: {
     to: { value: 'PATH', help: 'the new path of the exported subtree (default: as exported)' },
@@ -43,11 +44,17 @@ deletes a node or lowers a sequence counter.`,
       help: 'ignore the ACLs in the file; without --acl, new nodes are open to all',
     },
     ...writeLimitOptions,
-    'dry-run': { help: 'validate the file and look for conflicts; write nothing' },
+    'dry-run': {
+      help: 'validate the file and print the differences, including values; write nothing',
+    },
     ...sessionOptions,
   },
   examples: ['app.json --to /app-copy --server zk1:2181'],
-  exitCodes: { 0: 'the import is complete', 1: 'it failed' },
+  exitCodes: {
+    0: 'the import is complete',
+    1: 'it failed',
+    [conflictExitCode]: 'another client changed a node meanwhile',
+  },
   parse(values, [file = ''], { given }): ImportArguments {
     if (file === '') throw new Error('Name one file to import, or "-" for standard input')
     checkInputName(file)

@@ -1,24 +1,46 @@
 /** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
-import { SubtreeImport } from '@quorate/data-tools/subtree/subtree-import'
+import { counted } from '@quorate/data-tools/reporting'
+import { commandAdvice } from '@quorate/data-tools/subtree/import-advice'
+import { shownValueLimits } from '@quorate/data-tools/subtree/live-tree'
+import { checkObstacles, SubtreeImport } from '@quorate/data-tools/subtree/subtree-import'
+import { splitReasonOf } from '@quorate/data-tools/subtree/write-probes'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { withInputFile } from '../backup/piped-input.ts'
-import { withSession } from '../connection/tool-session.ts'
+import { hasLogin, withSession } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { startProgress } from '../terminal/progress.ts'
 import { ExportFile } from './export-file.ts'
 import { type ImportArguments, importSyntax } from './import-arguments.ts'
+import { conflictExitCodeOf, printDifferences } from './plan-report.ts'
 
-export const run: Command = defineCommand(importSyntax, (options, messages) =>
-  withInputFile(options.file, (path) => work(path, options, messages)),
+export const run: Command = defineCommand(
+  importSyntax,
+  (options, messages) => withInputFile(options.file, (path) => work(path, options, messages)),
+  conflictExitCodeOf,
 )
 
 async function work(path: string, options: ImportArguments, messages: Messages): Promise<void> {
   const file = new ExportFile(path, options.file === '-' ? 'standard input' : options.file)
   try {
-    const subtree = new SubtreeImport(file.content, options, { ...messages, startProgress })
-    await withSession(options, messages, (zk, { digest, sasl, tls }) =>
-      subtree.run(zk, (digest ?? sasl ?? tls?.cert) !== undefined),
-    )
+    const advice = commandAdvice(options.existing)
+    const reporter = { ...messages, startProgress }
+    const subtree = new SubtreeImport(file.content, { ...options, advice }, reporter)
+    await withSession(options, messages, async (zk, credentials) => {
+      const plan = await subtree.plan(zk, options.isDryRun ? shownValueLimits : undefined)
+      if (!options.isDryRun)
+        return void (await subtree.run(zk, plan, {
+          isAuthenticated: hasLogin(credentials),
+          isApproved: false,
+        }))
+      printDifferences(plan, messages.say)
+      checkObstacles(plan.ephemeralObstacles())
+      const reason = await splitReasonOf(zk, plan, options)
+      if (reason !== undefined)
+        messages.say(`The import is not one transaction, because ${reason}.`)
+      messages.say(
+        `Dry run: the file is valid, and has ${counted(subtree.nodeCount, 'node')} for ${subtree.root}.`,
+      )
+    })
   } finally {
     file.close()
   }

@@ -10,6 +10,7 @@ import { startServer } from '@quorate/testkit'
 import { run as exportCommand } from '../../src/export/export-command.ts'
 import { run as importCommand } from '../../src/import/import-command.ts'
 import { JsonSplitter } from '../../../data-tools/src/subtree/json-splitter.ts'
+import { WriteProxy } from '../apply/write-proxy.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { fixture, runTool, type ToolRun } from '../tool-run.ts'
 
@@ -136,14 +137,40 @@ describe('export and import', () => {
     const nodes = ['/many', ...paths].map((path) => ({ path, data: 'x'.repeat(100), version: 2 }))
     const file = JSON.stringify({ format: 'quorate-export', version: 3, root: '/many', nodes })
     await zk.create('/many/p0/n7', Uint8Array.of(1), { createParents: true })
-    const { output } = await imported(file, '--existing', 'skip')
-    assert.equal(output, `Created ${counted(1_508, 'node')} at /many, and kept 3 existing nodes.\n`)
+    await using proxy = await WriteProxy.start(server.connectString)
+    proxy.beforeNext(() => zk.create('/many/p0/n8', Uint8Array.of(1)))
+    const { output } = await imported(file, '--existing', 'skip', '--server', proxy.address)
+    assert.match(output, /not one transaction, because another client has just created/)
+    assert.ok(output.endsWith(`${counted(1_507, 'node')} at /many, and kept 4 existing nodes.\n`))
     assert.equal(await zk.allChildrenNumber('/many'), paths.length)
     assert.equal((await zk.exists(paths.at(-1)!))?.version, 2)
   })
 
+  it('write nothing if the server refuses a node of an import that fits one transaction', async () => {
+    const { notices } = await imported(sample.replace('127.0.0.1', 'nonsense'), '--to', '/none/app')
+    assert.match(notices[0], /at \/none\/app\/container.*Nothing was written.*IMPORT_INCOMPLETE/)
+    assert.equal(await zk.exists('/none'), null)
+  })
+
+  it('show the differences in a dry run, and overwrite in one transaction', async () => {
+    const nodes = ['/shown', '/shown/a', '/shown/b'].map((path) => ({ path, data: 'new\n' }))
+    const file = JSON.stringify({ format: 'quorate-export', version: 3, root: '/shown', nodes })
+    await zk.create('/shown', Buffer.from('new\n'))
+    await zk.create('/shown/a', Buffer.from('old\n'))
+    const overwrite = ['--existing', 'overwrite']
+    const { output } = await imported(file, ...overwrite, '--dry-run')
+    assert.match(output, /^update \/shown\/a\n[^]*\n-old\n\+new\ncreate \/shown\/b\n/)
+    const kept = await imported(file, '--existing', 'skip', '--dry-run')
+    assert.match(kept.output, /^keep \/shown\/a \(differs: value\)\ncreate /)
+    assert.equal((await imported(file, ...overwrite)).code, 0)
+    const [root, a, b] = await Promise.all(nodes.map(({ path }) => zk.exists(path)))
+    assert.deepEqual([root!.version, a!.mzxid], [0, b!.czxid])
+  })
+
   it('report a refused write, and still remove the temporary ACL entries', async () => {
-    const { notices } = await imported(sample.replace('127.0.0.1', 'nonsense'), '--to', '/half')
+    const invalid = sample.replace('127.0.0.1', 'nonsense')
+    const { output, notices } = await imported(invalid, '--to', '/half', '--jute-maxbuffer', '400')
+    assert.match(output, /^The import is not one transaction/)
     assert.match(notices[0], /at \/half\/container.*InvalidACL.*IMPORT_INCOMPLETE/)
     assert.equal((await zk.getAcl('/half')).acl.length, 1)
   })

@@ -16,6 +16,16 @@ export interface ExportOptions {
   readonly chroot: string
   readonly readsAcls: boolean
   readonly skipsUnreadable: boolean
+  /** The default names the flags of the command. */
+  readonly advice?: ExportAdvice
+}
+
+/** The remedies for a node that cannot be read, and for an ACL whose hashes are hidden. */
+export type ExportAdvice = Readonly<Record<'skip' | 'masked', string>>
+
+const commandAdvice: ExportAdvice = {
+  skip: 'To leave out such subtrees, pass --skip-unreadable',
+  masked: 'Authenticate, or pass --without-acls',
 }
 
 /**
@@ -51,16 +61,17 @@ export async function readExport(
   { warn, startProgress }: Omit<Reporter, 'say'>,
   take: (node: ExportedNode) => void,
 ): Promise<number> {
-  const { root, readsAcls, skipsUnreadable } = options
+  const { root, readsAcls, skipsUnreadable, advice = commandAdvice } = options
   const progress = startProgress('Exporting')
   const reader = new SubtreeReader(zk, {
     readsAcls,
+    maskedAdvice: advice.masked,
     isExcluded: (path) => isSystemPath(options, path) && !isSystemPath(options, root),
     unreadable: (path, reason, cause) => {
       if (!skipsUnreadable)
         throw new SubtreeError(
           'EXPORT_UNREADABLE',
-          `Cannot export ${path}: ${reason}. To leave out such subtrees, pass --skip-unreadable.`,
+          `Cannot export ${path}: ${reason}. ${advice.skip}.`,
           cause,
         )
       progress.clear()

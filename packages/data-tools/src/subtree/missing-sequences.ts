@@ -25,7 +25,7 @@ export function sequenceAfter(path: string): number {
 /** Finds the counters that creating the nodes of a file leaves too low. */
 export class MissingSequences {
   /** For each guessed counter that may be too low, one node whose number it does not pass. */
-  readonly doubtfulPaths: string[] = []
+  readonly doubtfulPaths: Set<string> = new Set()
   readonly #outline: Outline
   readonly #numberedByParent: ReadonlyMap<string, readonly string[]>
 
@@ -49,7 +49,7 @@ export class MissingSequences {
       numbered,
     )
     const ahead = numbered.find((each) => following(each) > wanted && wholeNumber.test(each))
-    if (isUnknown && ahead !== undefined) this.doubtfulPaths.push(ahead)
+    if (isUnknown && ahead !== undefined) this.doubtfulPaths.add(ahead)
     return wanted > childCount ? wanted : 0
   }
 }

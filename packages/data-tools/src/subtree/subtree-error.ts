@@ -1,6 +1,6 @@
 import { CodedError } from '../reporting.ts'
 
-/** Why `quorate export` or `quorate import` failed. */
+/** Why `quorate export`, `quorate import` or `quorate apply` failed. */
 export type SubtreeErrorCode =
   /** A node is missing, or it or its ACL cannot be read with the given credentials. */
   | 'EXPORT_UNREADABLE'
@@ -24,8 +24,18 @@ export type SubtreeErrorCode =
   | 'IMPORT_FILE_INVALID'
   /** A node exists already. Choose another path with `--to`, or use `--existing`. */
   | 'IMPORT_NODE_EXISTS'
-  /** A write or the connection failed, and imported nodes remain. Repeat with `--existing overwrite` or `--existing skip`. */
+  /** A write or the connection failed, and imported nodes may remain. Repeat with `--existing overwrite` or `--existing skip`. */
   | 'IMPORT_INCOMPLETE'
+  /** The import cannot succeed, because of an ephemeral node or a missing permission. Nothing was written. */
+  | 'IMPORT_REFUSED'
+  /** Another client has changed a node since it was compared. Review that change, and repeat the command. */
+  | 'SUBTREE_CHANGED'
+  /** A node cannot be compared or written, or the ACL of a new node is in doubt. Nothing was written. */
+  | 'APPLY_REFUSED'
+  /** The source and the subtree have almost nothing in common, so nothing was written. Check both paths, or pass `--force`. */
+  | 'APPLY_UNRELATED'
+  /** A write or the connection failed. The message says what was written. Fix the cause, and repeat the command. */
+  | 'APPLY_FAILED'
   /** The server stopped answering during an export. */
   | 'SERVER_UNREACHABLE'
 

@@ -1,17 +1,20 @@
-/** Creates the nodes of an export. The whole file is validated before anything is written. */
-import { type Acl, openAcl, ZooKeeperError } from '@quorate/client'
-import { childPath } from '@quorate/client/nodes/subtree'
-import { hasCode } from '@quorate/client/zookeeper-error'
+/** Creates the nodes of an export. The whole file is validated, and compared with the tree, before anything is written. */
+import { type Acl, Perms } from '@quorate/client'
 import { parentOf } from '@quorate/protocol/client/path-relations'
-import { counted, type Messages, reasonOf, type Reporter } from '../reporting.ts'
-import { nodeExists } from '../undo/node-states.ts'
+import { counted, type Reporter } from '../reporting.ts'
+import { UserRights } from '../undo/interim-acl.ts'
 import { apacheLeader, versionRisk, withApacheLeader } from '../undo/node-versions.ts'
 import type { CounterLimits } from '../undo/sequence-counters.ts'
 import type { ExportContent, Outline } from './export-content.ts'
-import { type Client, type ExportedNode, isSystemPath } from './export-format.ts'
+import type { Client, ExportedNode } from './export-format.ts'
+import type { Existing, ImportAdvice } from './import-advice.ts'
+import { LiveTree, type ValueLimits } from './live-tree.ts'
 import { MissingSequences, sequenceAfter } from './missing-sequences.ts'
+import { checkPlacement, movedPath } from './node-placement.ts'
 import { SubtreeError } from './subtree-error.ts'
-import { type Existing, SubtreeWriter } from './subtree-writer.ts'
+import { ancestorNodes, type Obstacle, SubtreePlan, type WantedNode } from './subtree-plan.ts'
+import { SubtreeWriter } from './subtree-writer.ts'
+import { writeFailure } from './write-failure.ts'
 
 export interface ImportOptions extends CounterLimits {
   /** If undefined, the exported path is used. */
@@ -20,9 +23,13 @@ export interface ImportOptions extends CounterLimits {
   readonly writesAcls: boolean
   /** Replaces the ACLs in the file. */
   readonly defaultAcl?: readonly Acl[] | undefined
-  readonly isDryRun: boolean
-  /** Ends the message of a failed import. The default names the flags of the command. */
-  readonly remedy?: string
+  readonly advice: ImportAdvice
+}
+
+export interface ImportRun {
+  readonly isAuthenticated: boolean
+  /** Whether the user has approved this plan. Then even a node that is to be kept may not appear. */
+  readonly isApproved: boolean
 }
 
 export class SubtreeImport {
@@ -32,6 +39,7 @@ export class SubtreeImport {
   readonly #options: ImportOptions
   readonly #reporter: Reporter
   readonly #outline: Outline
+  readonly #sequences: MissingSequences
   /** The new paths of the nodes whose version is not 0. */
   readonly #versioned: string[] = []
 
@@ -40,11 +48,12 @@ export class SubtreeImport {
     this.#content = content
     this.#options = options
     this.#reporter = reporter
-    this.#outline = content.validate((node, root) => {
-      const moved = placed(node, root, options)
-      checkNode(moved, options)
-      if (node.version !== 0) this.#versioned.push(moved.path)
+    this.#outline = content.validate(({ path, data, acl, ttl, version }, root) => {
+      const moved = { path: movedPath(path, root, options.to), data, acl: this.#aclOf(acl), ttl }
+      checkPlacement(moved, options, options.advice)
+      if (version !== 0) this.#versioned.push(moved.path)
     }, reporter.startProgress('Validating'))
+    this.#sequences = new MissingSequences(this.#outline)
     this.root = options.to ?? this.#outline.root
   }
 
@@ -52,186 +61,158 @@ export class SubtreeImport {
     return this.#outline.childCountByPath.size
   }
 
-  /** With their new paths and ACLs. Each follows its parent. */
-  *nodes(): Generator<ExportedNode> {
-    for (const node of this.#content.nodes()) yield placed(node, this.#outline.root, this.#options)
+  /** @throws SubtreeError IMPORT_NODE_EXISTS; ZooKeeperError */
+  async plan(zk: Client, valueLimits?: ValueLimits): Promise<SubtreePlan> {
+    const { root } = this
+    const { existing, defaultAcl } = this.#options
+    const live = new LiveTree(zk, valueLimits)
+    // The root of the whole tree always exists, so there only its children can conflict.
+    const isTop = (path: string): boolean => (root === '/' ? parentOf(path) === '/' : path === root)
+    await live.readSubtree(root, existing === 'fail' ? this.#paths().filter(isTop) : this.#paths())
+    if (existing === 'fail') this.#checkAbsent(live)
+    const unversioned = await this.#pathsWithoutVersion(zk, live)
+    const ancestors = ancestorNodes({ root, live }, defaultAcl).map((node) =>
+      node.path === parentOf(root) ? { ...node, sequence: sequenceAfter(root) } : node,
+    )
+    return new SubtreePlan({
+      root,
+      live,
+      nodes: () => this.#nodes(ancestors, unversioned),
+      overwrites: existing === 'overwrite',
+      deleted: [],
+    })
   }
 
   /** @throws SubtreeError */
-  async run(zk: Client, isAuthenticated: boolean): Promise<void> {
-    const { root } = this
-    const options = this.#options
-    const outline = this.#outline
-    const reporter = this.#reporter
-    const writer = new SubtreeWriter(zk, options, isAuthenticated)
-    const sequences = new MissingSequences(outline)
-    const total = outline.childCountByPath.size
-    const progress = reporter.startProgress('Importing')
-    try {
-      if (options.existing === 'fail') await checkAbsent(zk, outline, options)
-      const unversioned = await this.#pathsWithoutVersion(zk)
-      if (options.isDryRun)
-        return reporter.say(
-          `Dry run: the file is valid, and has ${counted(total, 'node')} for ${root}.`,
-        )
-      await createAncestors(writer, root, options, reporter)
-      for (const node of this.#content.nodes()) {
-        if (writer.failure !== undefined) break
-        const moved = placed(node, outline.root, options, sequences.of(node))
-        await writer.write(
-          unversioned.has(moved.path) ? { ...moved, version: 0 } : moved,
-          outline.childCountByPath.get(node.path) !== 0,
-        )
-        progress.update({
-          done: writer.createdCount + writer.existingCount,
-          total,
-          unit: 'nodes',
-        })
-      }
-      await writer.raiseCounters()
-    } catch (error) {
-      if (error instanceof SubtreeError) throw error
-      writer.failure ??= error
-    } finally {
-      await writer.finish()
-      progress.end()
-    }
-    warnOfCounters(writer, sequences, reporter)
-    if (writer.failure !== undefined) throw incomplete(writer, options)
-    const verb = options.existing === 'overwrite' ? 'overwrote' : 'kept'
+  async run(zk: Client, plan: SubtreePlan, run: ImportRun): Promise<SubtreeWriter> {
+    const { existing, defaultAcl, advice } = this.#options
+    const { say, startProgress } = this.#reporter
+    checkObstacles(plan.ephemeralObstacles())
+    const progress = startProgress('Importing')
+    const writer = new SubtreeWriter(zk, {
+      ...this.#options,
+      isAuthenticated: run.isAuthenticated,
+      keepsNewNodes: existing === 'skip' && !run.isApproved,
+      splitting(reason) {
+        progress.clear()
+        say(`The import is not one transaction, because ${reason}.`)
+      },
+    })
+    await writer.run(plan.steps(), progress, this.nodeCount)
+    const { createdAncestor, countByAction } = writer
+    if (createdAncestor !== undefined)
+      say(
+        `Created the missing parent ${createdAncestor} with ${defaultAcl ? 'the given' : 'an open'} ACL.`,
+      )
+    this.#warnOfCounters(writer)
+    if (writer.failure !== undefined)
+      throw writeFailure(writer, {
+        code: 'IMPORT_INCOMPLETE',
+        subject: 'The import',
+        remedy: advice.failed,
+        conflictRemedy: advice.changed,
+      })
+    const existingCount = countByAction.update + countByAction.keep
+    const verb = existing === 'overwrite' ? 'overwrote' : 'kept'
     const others =
-      writer.existingCount === 0
-        ? ''
-        : `, and ${verb} ${counted(writer.existingCount, 'existing node')}`
-    reporter.say(`Created ${counted(writer.createdCount, 'node')} at ${root}${others}.`)
-    checkCounters(writer, outline, options)
+      existingCount === 0 ? '' : `, and ${verb} ${counted(existingCount, 'existing node')}`
+    say(`Created ${counted(countByAction.create, 'node')} at ${this.root}${others}.`)
+    this.#checkCounters(writer)
+    return writer
   }
 
-  /** The nodes whose version the leader cannot set. */
-  async #pathsWithoutVersion(zk: Client): Promise<ReadonlySet<string>> {
-    const versioned = this.#versioned
+  #paths(): IteratorObject<string> {
+    const { root, childCountByPath } = this.#outline
+    return childCountByPath.keys().map((path) => movedPath(path, root, this.root))
+  }
+
+  *#nodes(
+    ancestors: readonly WantedNode[],
+    unversioned: ReadonlySet<string>,
+  ): Generator<WantedNode> {
+    const { root, childCountByPath } = this.#outline
+    yield* ancestors
+    for (const node of this.#content.nodes()) {
+      const path = movedPath(node.path, root, this.root)
+      yield {
+        path,
+        data: node.data,
+        acl: this.#aclOf(node.acl),
+        type: node.type,
+        ttl: node.ttl,
+        version: unversioned.has(path) ? 0 : node.version,
+        sequence: this.#sequences.of(node),
+        needsCreate: childCountByPath.get(node.path) !== 0,
+      }
+    }
+  }
+
+  #aclOf(acl: ExportedNode['acl']): ExportedNode['acl'] {
+    return this.#options.defaultAcl ?? (this.#options.writesAcls ? acl : undefined)
+  }
+
+  #checkAbsent(live: LiveTree): void {
+    const paths = this.root === '/' ? this.#paths().drop(1) : [this.root].values()
+    const found = paths.find((path) => live.get(path) !== undefined)
+    if (found !== undefined)
+      throw new SubtreeError(
+        'IMPORT_NODE_EXISTS',
+        `${found} exists already. Nothing was written. ${this.#options.advice.exists}`,
+      )
+  }
+
+  /** The nodes whose version is not to be set, or cannot be. */
+  async #pathsWithoutVersion(zk: Client, live: LiveTree): Promise<ReadonlySet<string>> {
+    const { existing } = this.#options
+    const exists = (path: string): boolean => live.get(path) !== undefined
+    const written = this.#versioned.filter((path) => existing === 'overwrite' || !exists(path))
     // A new subtree begins in one group, so one probe covers all of its units.
-    const isNew = this.#options.existing === 'fail'
-    const probed = isNew ? versioned.slice(0, 1) : versioned
-    const found = await withApacheLeader(zk, probed, this.#options)
-    const unversioned = new Set(isNew && found.length > 0 ? versioned : found)
+    const isNew = existing === 'fail' || !exists(this.root)
+    const found = await withApacheLeader(zk, isNew ? written.slice(0, 1) : written, this.#options)
+    const unversioned = new Set(isNew && found.length > 0 ? written : found)
     if (unversioned.size > 0)
       this.#reporter.warn(
         `The version of ${counted(unversioned.size, 'node')} cannot be imported, because ${apacheLeader}. ${versionRisk}`,
       )
+    const present = this.#versioned.filter((path) => exists(path) && !unversioned.has(path))
+    const raises = existing === 'overwrite' && present.length > 0
+    const rights = raises ? new UserRights(await zk.whoAmI()) : undefined
+    for (const path of present)
+      if (!rights?.has(live.get(path)!.acl ?? [], Perms.write | Perms.admin)) unversioned.add(path)
     return unversioned
+  }
+
+  #warnOfCounters({ lowCounters }: SubtreeWriter): void {
+    const { warn } = this.#reporter
+    const { advice } = this.#options
+    const doubtfulPaths = [...this.#sequences.doubtfulPaths]
+    for (const low of lowCounters)
+      warn(
+        `Could not restore the sequence counter of ${low.path}, so new sequential nodes there may fail or sort before old ones. ${advice.lowCounter ?? low.reason}`,
+      )
+    if (doubtfulPaths.length > 0)
+      warn(
+        `Below ${counted(doubtfulPaths.length, 'node')}, names such as ${doubtfulPaths[0]} seem to end in a time or an ID, and did not raise the sequence counter. If they are sequential nodes, add "sequence" with the next number to their parent in the file, and ${advice.repeatForCounters}`,
+      )
+  }
+
+  /** The counters for a file of version 1 are only guessed from names, so a warning is enough there. */
+  #checkCounters({ lowCounters }: SubtreeWriter): void {
+    const { sequenceStepsMax, advice } = this.#options
+    if (lowCounters.length === 0 || this.#outline.version === 1 || sequenceStepsMax === 0) return
+    throw new SubtreeError(
+      'IMPORT_INCOMPLETE',
+      `All nodes were imported, but ${counted(lowCounters.length, 'sequence counter')} stayed too low. ${advice.lowCounters}`,
+    )
   }
 }
 
-function movedPath(path: string, root: string, to = root): string {
-  if (to === root) return path
-  return path === root ? to : childPath(to, path.slice(root === '/' ? 1 : root.length + 1))
-}
-
-function placed(
-  node: ExportedNode,
-  root: string,
-  { to, defaultAcl, writesAcls }: ImportOptions,
-  sequence = node.sequence,
-): ExportedNode {
-  const { data, type, ttl, version } = node
-  const acl = defaultAcl ?? (writesAcls ? node.acl : undefined)
-  return { path: movedPath(node.path, root, to), data, type, ttl, version, sequence, acl }
-}
-
-/** A server closes the connection of a request that is too large, without a reason. */
-function checkNode({ path, data, acl = openAcl, ttl }: ExportedNode, options: ImportOptions): void {
-  if (isSystemPath(options, path))
-    throw new Error(`${path} belongs to the server. Choose another path with --to`)
-  const aclBytes = acl.reduce((sum, { id }) => sum + 12 + Buffer.byteLength(id.scheme + id.id), 0)
-  const bytes =
-    (ttl === undefined ? 24 : 32) +
-    Buffer.byteLength(options.chroot + path) +
-    (data?.length ?? 0) +
-    aclBytes
-  if (bytes > options.requestBytesMax)
-    throw new Error(
-      `${path} needs a request of ${bytes} bytes, and the limit is ${options.requestBytesMax}. If the server allows more, pass --jute-maxbuffer`,
+/** @throws SubtreeError IMPORT_REFUSED */
+export function checkObstacles([first]: readonly Obstacle[], cause?: unknown): void {
+  if (first !== undefined)
+    throw new SubtreeError(
+      'IMPORT_REFUSED',
+      `Cannot import at ${first.path}: ${first.note}. Nothing was written.`,
+      cause,
     )
-}
-
-/** The root of the whole tree always exists, so there only its children can conflict. */
-async function checkAbsent(
-  zk: Client,
-  { root, childCountByPath }: Outline,
-  { to = root }: ImportOptions,
-): Promise<void> {
-  const paths =
-    to === '/'
-      ? [...childCountByPath.keys()].filter((path) => path !== root && parentOf(path) === root)
-      : [root]
-  for (const path of paths.map((each) => movedPath(each, root, to)))
-    if (await nodeExists(zk, path))
-      throw new SubtreeError(
-        'IMPORT_NODE_EXISTS',
-        `${path} exists already. Nothing was written. Choose another path with --to, or pass --existing skip or --existing overwrite.`,
-      )
-}
-
-async function createAncestors(
-  writer: SubtreeWriter,
-  root: string,
-  { defaultAcl: acl }: ImportOptions,
-  { say }: Messages,
-): Promise<void> {
-  const path = parentOf(root)
-  if (await writer.writeAncestor({ path, acl, sequence: sequenceAfter(root) }))
-    say(`Created the missing parent ${path} with ${acl ? 'the given' : 'an open'} ACL.`)
-}
-
-function warnOfCounters(
-  { lowCounters }: SubtreeWriter,
-  { doubtfulPaths }: MissingSequences,
-  messages: Messages,
-): void {
-  for (const low of lowCounters)
-    messages.warn(
-      `Could not restore the sequence counter of ${low.path}, so new sequential nodes there may fail or sort before old ones. ${low.reason}`,
-    )
-  if (doubtfulPaths.length > 0)
-    messages.warn(
-      `Below ${counted(doubtfulPaths.length, 'node')}, names such as ${doubtfulPaths[0]} seem to end in a time or an ID, and did not raise the sequence counter. If they are sequential nodes, add "sequence" with the next number to their parent in the file, and repeat the import with --existing skip.`,
-    )
-}
-
-/** The counters for a file of version 1 are only guessed from names, so a warning is enough there. */
-function checkCounters(
-  { lowCounters }: SubtreeWriter,
-  { version }: Outline,
-  { sequenceStepsMax }: ImportOptions,
-): void {
-  if (lowCounters.length === 0 || version === 1 || sequenceStepsMax === 0) return
-  throw new SubtreeError(
-    'IMPORT_INCOMPLETE',
-    `All nodes were imported, but ${counted(lowCounters.length, 'sequence counter')} stayed too low. The warnings have the remedy. To accept low counters, pass --sequence-steps 0.`,
-  )
-}
-
-function incomplete(
-  { failure, createdCount, unsecuredPaths }: SubtreeWriter,
-  { existing, remedy = commandRemedy(existing) }: ImportOptions,
-): SubtreeError {
-  const path =
-    failure instanceof ZooKeeperError && failure.path !== undefined ? ` at ${failure.path}` : ''
-  const parts = [
-    `The import failed${path}, after creating ${counted(createdCount, 'node')}: ${reasonOf(failure)}.`,
-    hasCode(failure, 'Unimplemented') && 'TTL nodes need extendedTypesEnabled=true on the server.',
-    hasCode(failure, 'BadVersion') && `Versions cannot be imported while ${apacheLeader}.`,
-    unsecuredPaths.length > 0 &&
-      `The final ACL is missing on ${counted(unsecuredPaths.length, 'node')}, such as ${unsecuredPaths[0]}.`,
-    remedy,
-  ]
-  return new SubtreeError('IMPORT_INCOMPLETE', parts.filter(Boolean).join(' '), failure)
-}
-
-/** Does not suggest `overwrite` after `skip`, because it would replace the nodes that the user asked to keep. */
-function commandRemedy(existing: Existing): string {
-  return existing === 'skip'
-    ? 'Fix the cause, and repeat the import with --existing skip, which changes no existing node or ACL.'
-    : 'Fix the cause, and repeat the import with --existing overwrite.'
 }

@@ -18,6 +18,8 @@ import { SubtreeError } from './subtree-error.ts'
 
 export interface ReaderOptions {
   readonly readsAcls: boolean
+  /** The remedy for an ACL whose hashes are hidden. */
+  readonly maskedAdvice: string
   readonly isExcluded: (path: string) => boolean
   /** Called for a node that is left out with its descendants. It may throw to end the export. */
   readonly unreadable: (path: string, reason: string, cause: unknown) => void
@@ -139,7 +141,11 @@ export class SubtreeReader {
     if (stat.numChildren > 0 || stat.dataLength > shortBytesMax) entry.head = { stat, acl }
     else {
       this.#hold(entry, stat.dataLength)
-      entry.reading = readingOf(entry.path, { stat, acl, value, kind: kindOf(nodeType) })
+      entry.reading = readingOf(
+        entry.path,
+        { stat, acl, value, kind: kindOf(nodeType) },
+        this.#options,
+      )
     }
   }
 
@@ -173,7 +179,7 @@ export class SubtreeReader {
     // A value must not be exported with an earlier ACL, which may be wider.
     const isCurrent = stat.czxid === head.stat.czxid && stat.aversion === head.stat.aversion
     const { acl } = isCurrent ? head : await this.#readHead(path)
-    const reading = readingOf(path, { stat, acl, value, kind })
+    const reading = readingOf(path, { stat, acl, value, kind }, this.#options)
     for (const name of reading.type === 'node' ? (children ?? []).toSorted().toReversed() : []) {
       const child = childPath(path, name)
       if (!this.#options.isExcluded(child)) entry.next = entryOf(child, entry.next)
@@ -214,14 +220,14 @@ function entryOf(path: string, next: Entry | undefined): Entry {
 function readingOf(
   path: string,
   { stat, acl, value, kind }: Head & Omit<NodeState, 'acl'>,
+  { maskedAdvice }: ReaderOptions,
 ): Reading {
   const type = kind?.type ?? (stat.ephemeralOwner === 0n ? 'persistent' : 'ephemeral')
   if (type === 'ephemeral') return { type }
   if (acl !== undefined && isMasked(acl))
     return {
       type: 'unreadable',
-      reason:
-        'the server shows the hashes in its ACL only with the admin permission. Authenticate, or pass --without-acls',
+      reason: `the server shows the hashes in its ACL only with the admin permission. ${maskedAdvice}`,
     }
   const node = {
     path,

@@ -1,53 +1,60 @@
 /**
- * Writes imported nodes, with a bounded number of requests in flight. A session's requests are executed in order, so a parent exists
- * before its children.
+ * Carries out a plan. It is one multi if that fits in a request and the servers accept it. Otherwise the writer says so first, and then
+ * keeps a bounded number of requests in flight. A session's requests are executed in order, so a parent exists before its children.
+ * Nothing is deleted until all other steps have succeeded.
  *
- * Nodes are created in multis until the server refuses one, for example because a node exists or the multi spans partition units. From
- * then on, each node gets its own request, beginning with those of the refused multis, so that an error names its node.
+ * Steps then go in small multis until the server refuses one, for example because it spans partition units. From then on, each step gets
+ * its own request, beginning with those of the refused multis, so that an error names its node.
  *
- * A node's ACL may forbid creating its children or raising its counter. Such a node is created with one more entry, for the importing user alone, and gets
- * its exact ACL at the end.
+ * A new node's ACL may forbid creating its children or raising its counter. Such a node is created with one more entry, for this user
+ * alone, and gets its exact ACL at the end.
  */
-import { isDeepStrictEqual } from 'node:util'
-import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
-import { commitMulti } from '@quorate/client/changes/undo-calls'
-import { hasCode, unless } from '@quorate/client/zookeeper-error'
-import type { MultiOp } from '@quorate/protocol/client/multi-records'
-import { parentOf } from '@quorate/protocol/client/path-relations'
-import { isAbove, nodeExists, type NodeState } from '../undo/node-states.ts'
-import { createAtVersion, setAtVersion } from '../undo/node-versions.ts'
+import { type Acl, openAcl, Perms, type Stat, ZooKeeperError } from '@quorate/client'
+import { hasCode } from '@quorate/client/zookeeper-error'
+import type { Progress } from '../reporting.ts'
 import { type CounterLimits, raiseCounter } from '../undo/sequence-counters.ts'
-import { bytesOf, createOf, raising } from '../undo/undo-batches.ts'
-import type { Client, ExportedNode } from './export-format.ts'
+import type { Client } from './export-format.ts'
+import { multiBytes, StepSender, type Write, writeOf } from './step-sender.ts'
+import type { Step, WantedNode } from './subtree-plan.ts'
 
-export const existingChoices = ['fail', 'skip', 'overwrite'] as const
-export type Existing = (typeof existingChoices)[number]
-type Options = CounterLimits & { readonly existing: Existing }
-
-interface Write {
-  readonly node: ExportedNode
-  /** The temporary ACL entry that the node needs. */
-  readonly grant: Acl | undefined
+export interface WriterOptions extends CounterLimits {
+  readonly isAuthenticated: boolean
+  /** Whether a node that another client has created since the plan is kept. Otherwise it is a conflict. */
+  readonly keepsNewNodes: boolean
+  /** Called before the first write, if there is more than one transaction. */
+  readonly splitting: (reason: string) => void
 }
 
 interface Batch {
   readonly writes: Write[]
-  readonly ops: MultiOp[]
   bytes: number
 }
+
+export const tooLargeReason = 'the change is larger than one request may be'
+export const spansUnitsReason =
+  'the servers refuse that, as they do if a change spans partition units'
 
 /** About 100 small nodes. It is far below any usual `jute.maxbuffer`, which the user may not have named. */
 const batchBytesMax = 16 * 1_024
 const batchesInFlightMax = 128
 /** Enough that each fsync of the server covers hundreds of writes. */
 const inFlightMax = 1_024
-/** Each overwrite also reads the present value, whose size is unknown. */
-const overwritesInFlightMax = 32
 const inFlightBytesMax = 16 * 1_048_576
+/** A connection may break once by chance. A server that closes it twice has a lower request limit than the user has named. */
+const attemptsMax = 2
 
 export class SubtreeWriter {
-  createdCount = 0
-  existingCount = 0
+  /** The steps that are done, without those for ancestors. */
+  readonly countByAction: Record<Step['action'], number> = {
+    create: 0,
+    update: 0,
+    keep: 0,
+    delete: 0,
+  }
+  /** The lowest ancestor that was created. */
+  createdAncestor: string | undefined
+  /** Whether the steps were sent as one transaction. */
+  isAtomic = true
   /** The first error. Nothing but the final ACLs is written after it. */
   failure: unknown
   /** The nodes whose final ACL could not be set. */
@@ -56,65 +63,217 @@ export class SubtreeWriter {
   readonly lowCounters: { readonly path: string; readonly reason: string }[] = []
   readonly #counters: { readonly path: string; readonly sequence: number }[] = []
   readonly #zk: Client
-  readonly #options: Options
+  readonly #options: WriterOptions
+  readonly #sender: StepSender
   readonly #inFlight: Promise<void>[] = []
-  readonly #finalAcls: { readonly path: string; readonly acl: readonly Acl[] }[] = []
+  readonly #finalAcls: FinalAcl[] = []
   /** The batches that are in flight or were refused, in their order. */
   readonly #unwritten = new Set<Batch>()
-  #batch: Batch = { writes: [], ops: [], bytes: 0 }
+  #batch: Batch = { writes: [], bytes: multiBytes }
   #isBatching = true
+  #isDeleting = false
   #inFlightBytes = 0
   #ownId: Acl['id'] | undefined
 
-  constructor(zk: Client, options: Options, isAuthenticated: boolean) {
+  constructor(zk: Client, options: WriterOptions) {
     this.#zk = zk
     this.#options = options
-    this.#ownId = isAuthenticated ? { scheme: 'auth', id: '' } : undefined
+    this.#sender = new StepSender(zk, options)
+    this.#ownId = options.isAuthenticated ? { scheme: 'auth', id: '' } : undefined
+  }
+
+  /** It does not reject, but sets `failure`. */
+  async run(steps: Iterable<Step>, progress: Progress, total: number): Promise<void> {
+    try {
+      for (const step of steps) {
+        if (this.failure !== undefined) break
+        await this.#add(step)
+        const { create, update, keep, delete: deleted } = this.countByAction
+        progress.update({ done: create + update + keep + deleted, total, unit: 'nodes' })
+      }
+      if (this.isAtomic) await this.#commitWhole()
+      await this.#drain()
+      await this.#raiseCounters()
+    } catch (error) {
+      await Promise.all(this.#inFlight.splice(0))
+      this.failure ??= error
+    } finally {
+      await this.#setFinalAcls()
+      progress.end()
+    }
+  }
+
+  async #add(step: Step): Promise<void> {
+    const { sequence = 0 } = step.action === 'delete' ? {} : step.node
+    if (sequence > 0) this.#counters.push({ path: step.path, sequence })
+    if (step.action === 'keep') return this.#count(step)
+    const grant = step.action === 'create' ? await this.#grantFor(step.node) : undefined
+    const write = writeOf(step, grant, this.#options)
+    if (!this.isAtomic) return await this.#stream(write)
+    this.#batch.writes.push(write)
+    this.#batch.bytes += write.bytes
+    if (this.#batch.writes.length > 1 && this.#batch.bytes > this.#options.requestBytesMax)
+      await this.#split(tooLargeReason)
+  }
+
+  async #commitWhole(): Promise<void> {
+    const { writes } = this.#batch
+    if (writes.length > 1 && !writes.every((write) => this.#sender.fits(write)))
+      return await this.#split('the chroot must be created first')
+    for (let attempt = 1; writes.length > 0; attempt++) {
+      const refusal = await this.#attempt(writes)
+      if (refusal === undefined) break
+      if (refusal.code === 'BadArguments' && writes.length > 1)
+        return await this.#split(spansUnitsReason)
+      if (refusal.code === 'NodeExists' && this.#mayBeKept(refusal.path, writes))
+        return await this.#split(`another client has just created ${refusal.path}`)
+      if (!isLost(refusal)) throw refusal
+      if (attempt < attemptsMax) continue
+      if (this.#batch.bytes <= batchBytesMax || writes.length === 1) throw refusal
+      return await this.#split(
+        'the server closes the connection, so its jute.maxbuffer may be lower',
+      )
+    }
+    for (const write of this.#takeBatch().writes) this.#done(write)
+  }
+
+  /** @returns why the writes were certainly not applied, or undefined if they were */
+  async #attempt(writes: readonly Write[]): Promise<ZooKeeperError | undefined> {
+    try {
+      await (writes.length === 1 ? this.#sender.sendAlone(writes[0]!) : this.#sender.commit(writes))
+      return undefined
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error
+      if (error.applied === 'no') return error
+      const answer = await this.#sender.wasApplied(writes).catch(() => 'unknown')
+      if (answer === 'yes') return undefined
+      if (answer === 'no') return new ZooKeeperError(error.code, { cause: error })
+      for (const write of writes) this.#failed(write, error)
+      throw error
+    }
+  }
+
+  #mayBeKept(path: string | undefined, writes: readonly Write[]): boolean {
+    return writes.some(
+      ({ step }) =>
+        step.path === path &&
+        step.action === 'create' &&
+        (this.#options.keepsNewNodes || step.node.isAncestor === true),
+    )
+  }
+
+  async #split(reason: string): Promise<void> {
+    this.isAtomic = false
+    this.#options.splitting(reason)
+    for (const write of this.#takeBatch().writes) await this.#stream(write)
+  }
+
+  #takeBatch(): Batch {
+    const batch = this.#batch
+    this.#batch = { writes: [], bytes: multiBytes }
+    return batch
   }
 
   /** Resolves when another write may be started. */
-  async write(node: ExportedNode, hasChildren: boolean): Promise<void> {
-    const { chroot, requestBytesMax } = this.#options
-    const { path, version = 0 } = node
-    const write = { node, grant: await this.#prepare(node, hasChildren, this.#isLong(node)) }
-    if (this.#isBatching && path !== '/') {
-      const ops = raising(createOf(path, stateOf(write)), version, this.#options)
-      const bytes = bytesOf(ops, chroot)
-      if (bytes <= requestBytesMax / 2) {
-        if (this.#batch.bytes + bytes > Math.min(batchBytesMax, requestBytesMax / 2))
-          await this.#sendBatch()
-        this.#batch.writes.push(write)
-        this.#batch.ops.push(...ops)
-        this.#batch.bytes += bytes
-        return
-      }
+  async #stream(write: Write): Promise<void> {
+    if (write.step.action === 'delete' && !this.#isDeleting) {
+      this.#isDeleting = true
+      await this.#drain()
+    }
+    const bytesMax = this.#options.requestBytesMax / 2
+    if (this.#isBatching && write.bytes <= bytesMax && this.#sender.fits(write)) {
+      if (this.#batch.bytes + write.bytes > Math.min(batchBytesMax, bytesMax))
+        await this.#sendBatch()
+      this.#batch.writes.push(write)
+      this.#batch.bytes += write.bytes
+      return
     }
     await this.#finishBatches()
     await this.#writeAlone(write)
   }
 
-  /** Creates a node above the imported ones, unless it exists. It is not counted. @returns whether it was missing */
-  async writeAncestor(node: Pick<ExportedNode, 'path' | 'acl' | 'sequence'>): Promise<boolean> {
-    const { path, acl = openAcl } = node
-    const grant = await this.#prepare(node, true)
-    if (path === '/' || (await nodeExists(this.#zk, path))) return false
-    await this.writeAncestor({ path: parentOf(path), acl })
-    try {
-      // Only the chroot can still be missing. It must not get a temporary entry, which would stay.
-      const options = grant ? { acl: [...acl, grant] } : { acl, createParents: true }
-      await this.#zk.create(path, new Uint8Array(0), options)
-    } catch (error) {
-      if (hasCode(error, 'NodeExists')) return false
-      throw error
-    }
-    if (grant !== undefined) this.#finalAcls.push({ path, acl })
-    return true
-  }
-
-  /** Call it after the last node, because each create raises a counter too. */
-  async raiseCounters(): Promise<void> {
+  async #drain(): Promise<void> {
     await this.#finishBatches()
     await Promise.all(this.#inFlight.splice(0))
+  }
+
+  async #writeAlone(write: Write): Promise<void> {
+    if (this.failure !== undefined) return
+    const needsOrder = !this.#sender.fits(write) || this.#sender.needsOrder([write])
+    await this.#track(this.#put(write), write.bytes)
+    if (needsOrder) await this.#inFlight.at(-1)
+  }
+
+  async #sendBatch(): Promise<void> {
+    const batch = this.#takeBatch()
+    if (batch.writes.length === 0 || this.failure !== undefined) return
+    this.#unwritten.add(batch)
+    if (!this.#isBatching) return
+    const needsOrder = this.#sender.needsOrder(batch.writes)
+    await this.#track(this.#commit(batch), batch.bytes, batchesInFlightMax)
+    if (needsOrder) await this.#inFlight.at(-1)
+  }
+
+  async #commit(batch: Batch): Promise<void> {
+    try {
+      await this.#sender.commit(batch.writes)
+    } catch (error) {
+      for (const write of batch.writes) this.#failed(write, error)
+      if (!(error instanceof ZooKeeperError) || error.applied !== 'no' || error.retryable)
+        throw error
+      this.#isBatching = false
+      return
+    }
+    this.#unwritten.delete(batch)
+    for (const write of batch.writes) this.#done(write)
+  }
+
+  /** Afterwards, each step so far is done or has been sent alone, unless there is a failure. */
+  async #finishBatches(): Promise<void> {
+    await this.#sendBatch()
+    if (this.#unwritten.size === 0) return
+    await Promise.all(this.#inFlight.splice(0))
+    for (const { writes } of this.#unwritten)
+      for (const write of writes) await this.#writeAlone(write)
+    this.#unwritten.clear()
+  }
+
+  async #put(write: Write): Promise<void> {
+    const { step } = write
+    try {
+      await this.#sender.sendAlone(write)
+    } catch (error) {
+      this.#failed(write, error)
+      if (hasCode(error, 'NodeExists') && this.#mayBeKept(step.path, [write]))
+        return this.#count(step, 'keep')
+      if (step.action !== 'delete' || !hasCode(error, 'NoNode')) throw error
+    }
+    this.#done(write)
+  }
+
+  #done({ step, grant }: Write): void {
+    this.#count(step)
+    const { path } = step
+    if (step.action === 'create' && step.node.isAncestor) this.createdAncestor = path
+    if (step.action === 'create' && grant !== undefined)
+      this.#finalAcls.push({ path, acl: step.node.acl!, aversion: 0, czxid: undefined })
+    if (step.action === 'update' && step.changes.includes('ACL')) {
+      const { aversion = -1, czxid } = step.seen.stat ?? {}
+      this.#finalAcls.push({ path, acl: step.node.acl!, aversion, czxid })
+    }
+  }
+
+  #count(step: Step, action = step.action): void {
+    if (step.action === 'delete' || !step.node.isAncestor) this.countByAction[action]++
+  }
+
+  #failed({ step, grant }: Write, error: unknown): void {
+    if (grant !== undefined && error instanceof ZooKeeperError && error.applied === 'unknown')
+      this.unsecuredPaths.push(step.path)
+  }
+
+  /** It comes after the last step, because each create raises a counter too. */
+  async #raiseCounters(): Promise<void> {
     for (const counter of this.#counters) {
       if (this.failure !== undefined) return
       const raise = async (): Promise<void> => {
@@ -125,18 +284,20 @@ export class SubtreeWriter {
     }
   }
 
-  /** Waits for all writes, and sets the final ACLs. Call it after a failure too. */
-  async finish(): Promise<void> {
+  /** Waits for all writes first. It runs after a failure too. */
+  async #setFinalAcls(): Promise<void> {
     await Promise.all(this.#inFlight.splice(0))
     let isConnected = true
-    for (const { path, acl } of this.#finalAcls) {
+    for (const { path, acl, aversion, czxid } of this.#finalAcls) {
       const set = async (): Promise<void> => {
         try {
           if (!isConnected) return void this.unsecuredPaths.push(path)
-          await this.#zk.setAcl(path, acl)
+          if (czxid !== undefined && (await this.#zk.getAcl(path)).stat.czxid !== czxid)
+            throw new ZooKeeperError('BadVersion', { path })
+          await this.#zk.setAcl(path, acl, { version: aversion })
         } catch (error) {
           if (hasCode(error, 'NoNode')) return
-          isConnected &&= hasCode(error, 'NoAuth') || hasCode(error, 'InvalidACL')
+          isConnected &&= error instanceof ZooKeeperError && !isLost(error)
           this.unsecuredPaths.push(path)
           throw error
         }
@@ -146,68 +307,19 @@ export class SubtreeWriter {
     await Promise.all(this.#inFlight.splice(0))
   }
 
-  /** A long value may take several requests, which the node's children must not overtake. */
-  #isLong({ version, data }: ExportedNode): boolean {
-    return Boolean(version) && (data?.length ?? 0) > this.#options.requestBytesMax / 2
-  }
-
-  async #writeAlone(write: Write): Promise<void> {
-    const { node } = write
-    if (this.failure !== undefined) return
-    await this.#track(this.#put(write), node.path.length + (node.data?.length ?? 0))
-    if (this.#isLong(node)) await this.#inFlight.at(-1)
-  }
-
-  async #sendBatch(): Promise<void> {
-    const batch = this.#batch
-    if (batch.writes.length === 0 || this.failure !== undefined) return
-    this.#batch = { writes: [], ops: [], bytes: 0 }
-    this.#unwritten.add(batch)
-    if (this.#isBatching) await this.#track(this.#commit(batch), batch.bytes, batchesInFlightMax)
-  }
-
-  async #commit(batch: Batch): Promise<void> {
-    try {
-      await commitMulti(this.#zk, batch.ops)
-    } catch (error) {
-      for (const write of batch.writes) this.#failed(write, error)
-      if (!(error instanceof ZooKeeperError) || error.applied !== 'no' || error.retryable)
-        throw error
-      this.#isBatching = false
-      return
-    }
-    this.#unwritten.delete(batch)
-    for (const write of batch.writes) this.#created(write)
-  }
-
-  /** Afterwards, each node so far has been created or sent alone, unless there is a failure. */
-  async #finishBatches(): Promise<void> {
-    await this.#sendBatch()
-    if (this.#unwritten.size === 0) return
-    await Promise.all(this.#inFlight.splice(0))
-    for (const { writes } of this.#unwritten)
-      for (const write of writes) await this.#writeAlone(write)
-    this.#unwritten.clear()
-  }
-
-  /** Notes the node's counter. @returns the temporary ACL entry that the node needs, if any */
-  async #prepare(
-    { path, acl = openAcl, sequence = 0 }: Pick<ExportedNode, 'path' | 'acl' | 'sequence'>,
-    hasChildren: boolean,
-    isLong = false,
-  ): Promise<Acl | undefined> {
-    if (sequence > 0) this.#counters.push({ path, sequence })
-    else if (!hasChildren && !isLong) return undefined
+  /** The temporary ACL entry that a new node needs, if any. A long value with a version may take several requests. */
+  async #grantFor(node: WantedNode): Promise<Acl | undefined> {
+    const { acl = openAcl, sequence = 0, version, data, needsCreate } = node
+    const isLong = Boolean(version) && (data?.length ?? 0) > this.#options.requestBytesMax / 2
+    if (sequence === 0 && !needsCreate && !isLong) return undefined
     const needed = isLong ? Perms.all : sequence > 0 ? Perms.all & ~Perms.write : Perms.create
-    const isOpen = acl.some(({ id, perms }) => id.scheme === 'world' && (perms & needed) === needed)
-    return isOpen ? undefined : { perms: needed | Perms.admin, id: await this.#identity() }
+    const isAllowed = acl.some(
+      ({ id, perms }) => ['world', 'auth'].includes(id.scheme) && (perms & needed) === needed,
+    )
+    return isAllowed ? undefined : { perms: needed | Perms.admin, id: await this.#identity() }
   }
 
-  async #track(
-    work: Promise<void>,
-    bytes = 0,
-    countMax = this.#options.existing === 'overwrite' ? overwritesInFlightMax : inFlightMax,
-  ): Promise<void> {
+  async #track(work: Promise<void>, bytes = 0, countMax = inFlightMax): Promise<void> {
     const settle = async (): Promise<void> => {
       // Replies can settle out of order, and a parent's error explains those of its children.
       const [it] = await Promise.allSettled([work, this.#inFlight.at(-1)])
@@ -220,59 +332,6 @@ export class SubtreeWriter {
       await this.#inFlight.shift()
   }
 
-  async #put(write: Write): Promise<void> {
-    const { node } = write
-    const { path, version = 0 } = node
-    if (path === '/') return this.#handleExisting(node)
-    try {
-      await createAtVersion(this.#zk, { path, version, ...stateOf(write) }, this.#options)
-    } catch (error) {
-      this.#failed(write, error)
-      if (this.#options.existing === 'fail') throw error
-      // NoAuth may hide an existing node, because the server checks the parent's ACL before it looks for the node.
-      const exists =
-        hasCode(error, 'NodeExists') ||
-        (hasCode(error, 'NoAuth') && (await nodeExists(this.#zk, path)))
-      if (exists) return this.#handleExisting(node)
-      throw error
-    }
-    this.#created(write)
-  }
-
-  #created({ node: { path, acl = openAcl }, grant }: Write): void {
-    this.createdCount++
-    if (grant !== undefined) this.#finalAcls.push({ path, acl })
-  }
-
-  #failed({ node, grant }: Write, error: unknown): void {
-    if (grant !== undefined && error instanceof ZooKeeperError && error.applied === 'unknown')
-      this.unsecuredPaths.push(node.path)
-  }
-
-  /** Writes only what differs, so that a repeated import fires no watches. */
-  async #handleExisting({ path, data, acl, version = 0 }: ExportedNode): Promise<void> {
-    if (this.#options.existing === 'overwrite') {
-      const [{ value, stat } = {}, secured] = await Promise.all([
-        unless(this.#zk.getWithStat(path), 'NoAuth'),
-        unless(this.#zk.getAcl(path), 'NoAuth'),
-      ])
-      const isSame = value && data ? Buffer.compare(value, data) === 0 : value === data
-      const isRaised =
-        stat &&
-        isAbove(version, stat.version) &&
-        (await setAtVersion(
-          this.#zk,
-          { path, data, version: stat.version },
-          version,
-          this.#options,
-        ))
-      if (!isRaised && !isSame) await this.#zk.set(path, data)
-      if (acl !== undefined && !isDeepStrictEqual(secured?.acl, acl))
-        this.#finalAcls.push({ path, acl })
-    }
-    this.existingCount++
-  }
-
   /** A client without credentials is known only by its address. */
   async #identity(): Promise<Acl['id']> {
     if (this.#ownId !== undefined) return this.#ownId
@@ -281,7 +340,15 @@ export class SubtreeWriter {
   }
 }
 
-function stateOf({ node: { data, acl = openAcl, type, ttl }, grant }: Write): NodeState {
-  const kind = ttl === undefined ? { type } : { type, ttl }
-  return { value: data, acl: grant ? [...acl, grant] : acl, kind }
+interface FinalAcl {
+  readonly path: string
+  readonly acl: readonly Acl[]
+  readonly aversion: number
+  /** Undefined for a node that was just created. */
+  readonly czxid: Stat['czxid'] | undefined
+}
+
+/** Whether the connection or the session has failed, as opposed to a refusal by the server. */
+function isLost({ code }: ZooKeeperError): boolean {
+  return ['ConnectionLoss', 'OperationTimeout', 'SessionExpired'].includes(code)
 }

@@ -21,6 +21,8 @@ const statusByCode: Readonly<Record<string, number>> = {
   EXPORT_UNREADABLE: 409,
   IMPORT_NODE_EXISTS: 409,
   IMPORT_INCOMPLETE: 409,
+  IMPORT_REFUSED: 409,
+  SUBTREE_CHANGED: 409,
   SERVER_UNREACHABLE: 503,
 }
 
@@ -100,7 +102,7 @@ function limitsOf(context: AdminContext, isPreview: boolean, command: string) {
 }
 
 function tooLarge(command: string): HttpError {
-  const message = `Too little of the server's memory budget is free, or this subtree has more than 32 MiB. Nothing was changed. Run this with your connection options: ${command}`
+  const message = `Too little of the server's memory budget is free, or this subtree has more than 32 MiB. Nothing was changed. Use "quorate export" and "quorate import", which have no such limit.`
   return treeError('TOO_LARGE', message, { command })
 }
 

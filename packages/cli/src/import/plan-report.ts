@@ -1,0 +1,65 @@
+/** How `quorate apply` and `quorate import` show a plan. `say` escapes each line. */
+import { isUtf8 } from 'node:buffer'
+import { counted } from '@quorate/data-tools/reporting'
+import { noteOf, type Step, type SubtreePlan } from '@quorate/data-tools/subtree/subtree-plan'
+import { FILE_HEADERS_ONLY, formatPatch, structuredPatch } from 'diff'
+import type { Failure } from '../arguments/command.ts'
+
+export const conflictExitCode = 4
+
+/** The time for a diff grows with the square of this number of changed lines. */
+const changedLinesMax = 2_000
+
+export function conflictExitCodeOf({ code }: Failure): number | undefined {
+  return code === 'SUBTREE_CHANGED' ? conflictExitCode : undefined
+}
+
+export function stepLine(step: Step): string {
+  const note = 'changes' in step ? noteOf(step) : 'value'
+  const line = `${step.action} ${step.path}`
+  return step.action === 'keep' || note !== 'value' ? `${line} (differs: ${note})` : line
+}
+
+export function printDifferences(plan: SubtreePlan, say: (text: string) => void): void {
+  for (const step of plan.steps()) {
+    if (step.action === 'keep' && step.changes.length === 0) continue
+    say(stepLine(step))
+    for (const line of diffOf(step) ?? []) say(line)
+  }
+}
+
+/** The value of a node to delete is not shown, because after a mistyped path it is somebody else's. */
+export function diffOf(step: Step): readonly string[] | undefined {
+  if (step.action === 'delete' || step.action === 'keep') return undefined
+  const { path, node } = step
+  const after = node.data ?? new Uint8Array(0)
+  if (step.action === 'create')
+    return after.length === 0
+      ? undefined
+      : (hunksOf({ from: '/dev/null', to: path }, [new Uint8Array(0), after]) ?? [
+          counted(after.length, 'byte'),
+        ])
+  const { value: before, hash, stat } = step.seen
+  if (before === undefined || !step.changes.includes('value')) return undefined
+  const hunks =
+    before && hash === undefined && node.data
+      ? hunksOf({ from: path, to: path }, [before, after])
+      : undefined
+  const sizeOf = (value: unknown, length: number): string =>
+    value ? counted(length, 'byte') : 'null'
+  return hunks ?? [`${sizeOf(before, stat!.dataLength)} -> ${sizeOf(node.data, after.length)}`]
+}
+
+/** Undefined for binary values, and for texts that differ too much. */
+function hunksOf(
+  { from, to }: Readonly<Record<'from' | 'to', string>>,
+  values: readonly [before: Uint8Array, after: Uint8Array],
+): readonly string[] | undefined {
+  if (values.some((value) => !isUtf8(value) || value.includes(0))) return undefined
+  const [before, after] = values.map((value) => Buffer.from(value).toString())
+  const patch = structuredPatch(from, to, before!, after!, undefined, undefined, {
+    context: 3,
+    maxEditLength: changedLinesMax,
+  })
+  return patch && formatPatch(patch, FILE_HEADERS_ONLY).split('\n').slice(0, -1)
+}
