@@ -49,9 +49,11 @@ it('HAProxy fails no request in a deploy, a leader kill and a full outage', limi
   await using ensemble = await Ensemble.start(threeServers)
   await using site = new Site(ensemble.connectString)
   const port = await site.startDaemons()
-  const [register] = site.linesWith('quorate register')
+  const register = site
+    .linesWith('quorate register')[0]!
+    .replace('--port', '--address 127.0.0.1 --port')
   const startInstance = async (): Promise<ChildProgram> =>
-    await site.start(register!.replaceAll('8080', String(await freePort())))
+    await site.start(register.replaceAll('8080', String(await freePort())))
   const awaitAnswersOf = async (count: number): Promise<void> => {
     const from = site.answers.length
     const isEven = (): boolean =>

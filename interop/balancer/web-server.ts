@@ -2,5 +2,5 @@
 import { createServer } from 'node:http'
 
 const server = createServer((_request, response) => response.end(String(process.pid)))
-server.listen(Number(process.argv[2]))
+server.listen(Number(process.argv[2]), '127.0.0.1')
 process.once('SIGTERM', () => server.close())
