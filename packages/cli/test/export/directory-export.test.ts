@@ -6,6 +6,7 @@ import { after, describe, it } from 'node:test'
 import { Perms, ZooKeeper } from '@quorate/client'
 import { config, lockingQueue, oncePerFiring, queue, Semaphore } from '@quorate/recipes'
 import { startServer } from '@quorate/testkit'
+import { run as applyCommand } from '../../src/apply/apply-command.ts'
 import { run as exportCommand } from '../../src/export/export-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { runTool, type ToolRun } from '../tool-run.ts'
@@ -22,6 +23,23 @@ after(async () => {
 function exported(path: string, ...args: string[]): Promise<ToolRun> {
   const target = ['--directory', join(scratch, path), '--server', server.connectString]
   return runTool(exportCommand, [path, ...target, ...args])
+}
+
+/** Applies the directory that {@link exported} has written for `source`. */
+function applied(source: string, path: string, ...args: string[]): Promise<ToolRun> {
+  return runTool(applyCommand, [
+    join(scratch, source),
+    path,
+    '--server',
+    server.connectString,
+    ...args,
+  ])
+}
+
+async function valuesOf(path: string): Promise<unknown> {
+  const names = (await zk.children(path)).toSorted()
+  const children = names.map(async (name) => [name, await valuesOf(`${path}/${name}`)])
+  return [await zk.get(path), await Promise.all(children)]
 }
 
 function filesOf(path: string): Record<string, string> {
@@ -84,6 +102,35 @@ describe('export --directory', () => {
       work: '',
     })
     assert.match(notices.join(), /Left out \d+ recipe nodes/)
+    assert.equal((await applied('/mixed', '/mixed', '--prune', '--check')).code, 0)
+  })
+
+  it('writes one file for a configuration, whose apply changes nothing', async () => {
+    await using settings = config(zk, '/settings', { schema: { parse: (value: unknown) => value } })
+    await settings.set({ size: 1 })
+    await exported('/settings')
+    assert.deepEqual(filesOf('/settings'), { '.value': '{"size":1}' })
+    const before = await valuesOf('/settings')
+    assert.match((await applied('/settings', '/settings', '--prune')).output, /is up to date/)
+    assert.deepEqual(await valuesOf('/settings'), before)
+  })
+
+  it('writes what apply turns into an equal subtree, whose export is equal too', async () => {
+    await createAll({
+      '/original': null,
+      '/original/both': '\u00EF\u00BB\u00BFa\r\n',
+      '/original/both/.value': '\0\u00FF',
+      '/original/both/%.value': '',
+      '/original/.git': '',
+      '/original/.git/.gitkeep': null,
+      '/original/100% grüße': null,
+      '/original/100% grüße/設定': 'x',
+    })
+    await exported('/original')
+    assert.deepEqual((await applied('/original', '/copy')).notices, [])
+    assert.deepEqual(await valuesOf('/copy'), await valuesOf('/original'))
+    await exported('/copy')
+    assert.deepEqual(filesOf('/copy'), filesOf('/original'))
   })
 
   it('creates nothing if a node is missing or unreadable', async () => {

@@ -8,7 +8,7 @@
  */
 import { type Dirent, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
-import { isAbsolute, join, relative, sep } from 'node:path'
+import { isAbsolute, relative, sep } from 'node:path'
 import { childPath } from '@quorate/client/nodes/subtree'
 import { printableJson } from '@quorate/log/tools/printable-text'
 import { pathProblem } from '@quorate/protocol/client/path'
@@ -112,7 +112,7 @@ class DirectoryReader {
     const children: [string, Dirent][] = []
     for (const entry of entries) {
       const name = nodeNameOf(entry.name)
-      const file = join(directory.file, entry.name)
+      const file = within(directory.file, entry.name)
       if (entry.name === stagingName)
         throw refused(file, 'it belongs to an unfinished export', 'Export to a new directory')
       if (name !== undefined) children.push([checkedName(name, file), entry])
@@ -124,7 +124,7 @@ class DirectoryReader {
     const alike = lookAlikesAmong(children.map(([, entry]) => entry.name))
     if (alike !== undefined)
       throw refused(
-        join(directory.file, alike[0]),
+        within(directory.file, alike[0]),
         'the name of another file differs from its name only in Unicode normalization',
         'Rename or remove one of them',
       )
@@ -132,8 +132,8 @@ class DirectoryReader {
   }
 
   #placeOf(directory: Place, entry: Dirent): Place {
-    const file = join(directory.file, entry.name)
-    const own = join(directory.real, entry.name)
+    const file = within(directory.file, entry.name)
+    const own = within(directory.real, entry.name)
     if (!entry.isSymbolicLink()) return { file, real: own }
     let real: string
     try {
@@ -171,6 +171,11 @@ class DirectoryReader {
     this.nodes.push({ path, data: reading(file, () => readFileSync(real)), file })
     this.hasFiles = true
   }
+}
+
+/** Unlike `join`, this does not normalize the path, which would take as long as reading a small file. */
+function within(directory: string, name: string): string {
+  return directory.endsWith(sep) ? directory + name : directory + sep + name
 }
 
 function checkedName(name: string, file: string): string {

@@ -144,7 +144,8 @@ export class SubtreeApply {
   }
 
   #newNode(node: SourceNode, isParent: boolean): WantedNode {
-    const { path, data, type, ttl, sequence } = node
+    // An export tells null from an empty value by leaving out the value's file.
+    const { path, data = null, type, ttl, sequence } = node
     const named = this.#options.defaultAcl ?? node.acl
     const choice: NewAcl = named ? { acl: named, isParents: false } : this.#acls.of(path)
     if (isParent) this.#acls.add(path, choice)
