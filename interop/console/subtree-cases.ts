@@ -2,28 +2,37 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { creatorAcl, ZooKeeper } from '@quorate/client'
-import { startEnsemble } from '@quorate/testkit'
+import { creatorAcl, openAcl, Perms, ZooKeeper } from '@quorate/client'
+import { digestId } from '@quorate/protocol/client/digest-auth'
+import { startEnsemble, startServer } from '@quorate/testkit'
 import type { Locator, Page } from 'playwright-core'
 import {
   assertAccessible,
   assertFitsNarrowWindow,
   screenshot,
   type Shared,
+  signIn,
   startStandalone,
 } from './harness.ts'
 import { button, openNode, shownValue, withClient } from './tree-steps.ts'
+
+const readAcl = [{ ...openAcl[0]!, perms: Perms.read }]
 
 export function subtreeCases(shared: () => Shared): void {
   test('a parent lists its children with their owners', withClient(shared, children))
   test('YAML and XML are coloured, and stay text', withClient(shared, colours))
   test('a subtree is exported, and imported over a changed one', withClient(shared, roundTrip))
-  test('a user without permission can neither export nor copy', withClient(shared, denied))
+  test('a user with partial rights exports and copies a part', withClient(shared, partialRights))
+  test('a preview refuses a copy that cannot succeed', withClient(shared, impossible))
+  test('a preview refuses a copy into a read-only grant', () => readOnlyGrant(shared()))
+  test('a copy overwrites only what its preview showed', withClient(shared, colleague))
+  test('a copy that ends in the background leaves the page alone', withClient(shared, background))
   test('a subtree is copied while a member is down', () => memberDown(shared()))
   test('a parent with 100,000 children is listed, searched and copied', () => wide(shared()))
 }
 
-async function preview(page: Page, action: 'Copy' | 'Import', target?: string): Promise<Locator> {
+/** @param action `Copy` opens that dialog, and `Open` uses the one that is open */
+async function preview(page: Page, action: 'Copy' | 'Open', target?: string): Promise<Locator> {
   const dialog = page.getByRole('dialog')
   if (action === 'Copy') await button(page, action).click()
   if (target !== undefined) await dialog.getByLabel('New path of the subtree').fill(target)
@@ -86,14 +95,15 @@ async function roundTrip(shared: Shared, zk: ZooKeeper): Promise<void> {
   await button(page, 'Import').click()
   const file = { name: 'depot.json', mimeType: 'application/json' }
   await dialog.getByLabel('File').setInputFiles({ ...file, buffer: buffer.subarray(0, -30) })
-  await preview(page, 'Import', '/depot')
+  await preview(page, 'Open', '/depot')
   await dialog.getByText('IMPORT_FILE_INVALID').waitFor()
   await dialog.getByLabel('File').setInputFiles({ ...file, buffer })
-  await preview(page, 'Import')
+  await preview(page, 'Open')
   await dialog.getByText('This creates 1 of 4 nodes').waitFor()
   await dialog.getByText('/depot/changed (value)').waitFor()
   assert.equal(await zk.exists('/depot/deleted'), null)
   await dialog.getByRole('radio', { name: 'Overwrite them' }).check()
+  await dialog.locator('[aria-busy=true]').waitFor({ state: 'detached' })
   await assertAccessible(page)
   await screenshot(page, 'import')
   await assertFitsNarrowWindow(page, 'import')
@@ -105,22 +115,175 @@ async function roundTrip(shared: Shared, zk: ZooKeeper): Promise<void> {
   )
 }
 
-async function denied(shared: Shared, zk: ZooKeeper): Promise<void> {
+/** No message may name a flag, a query parameter or a client option. */
+async function assertPlainWords(dialog: Locator): Promise<void> {
+  assert.doesNotMatch(await dialog.innerText(), /--\w|\w=\w|\b[a-z]+[A-Z][a-z]/)
+}
+
+async function partialRights(shared: Shared, zk: ZooKeeper): Promise<void> {
   await zk.addAuth('digest', 'owner:secret')
-  await zk.create('/vault/open', 'value', { createParents: true })
+  await zk.create('/vault/masked', 'value', { createParents: true })
+  await zk.setAcl('/vault/masked', [...creatorAcl, ...readAcl])
   await zk.create('/vault/closed', 'value', { acl: creatorAcl })
   const page = await openNode(shared, '/vault')
+  const dialog = page.getByRole('dialog')
+  const leaveOut = dialog.getByLabel('Leave out the nodes that I may not read')
   await button(page, 'Export').click()
-  await page.getByRole('dialog').getByText('Cannot export /vault/closed').waitFor()
+  await dialog.getByText('Cannot export /vault/closed').waitFor()
   assert.ok(await button(page, 'Download').isDisabled())
+  await assertPlainWords(dialog)
   await screenshot(page, 'export-denied')
+  await leaveOut.check()
+  await dialog.getByText('Left out /vault/masked').waitFor()
+  await assertPlainWords(dialog)
+  assert.ok(await button(page, 'Download').isEnabled())
+  await button(dialog, 'Cancel').click()
 
-  const open = await openNode(shared, '/vault/open')
-  const dialog = await preview(open, 'Copy', '/vault/closed/copy')
+  await preview(page, 'Copy')
+  await dialog.getByText('Cannot export /vault/closed').waitFor()
+  await leaveOut.check()
+  await dialog.getByLabel('Include the ACLs').uncheck()
+  await button(dialog, 'Preview').click()
+  await dialog.getByText('There is no ACL for 2 new nodes').waitFor()
+  await assertAccessible(page)
+  await screenshot(page, 'copy-partial')
   await button(dialog, 'Copy').click()
-  await dialog.getByText('after creating 0 nodes').waitFor()
-  await screenshot(open, 'copy-denied')
-  assert.deepEqual(await zk.children('/vault/closed'), [])
+  await page.getByText('Created 2 nodes').waitFor()
+  assert.deepEqual(await zk.children('/vault-copy'), ['masked'])
+}
+
+async function impossible(shared: Shared, zk: ZooKeeper): Promise<void> {
+  await zk.create('/doomed/source/child', 'new', { createParents: true })
+  await zk.create('/doomed/member', 'mine', { ephemeral: true })
+  await zk.create('/doomed/frozen', 'mine', { acl: readAcl })
+  await zk.create('/doomed/half', 'mine')
+  await zk.create('/doomed/half/child', 'mine', { acl: readAcl })
+  const page = await openNode(shared, '/doomed/source')
+  const dialog = page.getByRole('dialog')
+  await button(page, 'Copy').click()
+  for (const [target, reason] of [
+    ['member', '/doomed/member (it is an ephemeral node'],
+    ['member/below', '/doomed/member (it is an ephemeral node'],
+    ['frozen/below', '/doomed/frozen/below (you lack the permission or the grant to create it)'],
+  ] as const) {
+    await preview(page, 'Open', `/doomed/${target}`)
+    await dialog.getByText(reason).waitFor()
+    assert.ok(await button(dialog, 'Copy').isDisabled())
+    await assertPlainWords(dialog)
+  }
+  await preview(page, 'Open', '/doomed/missing/below')
+  await dialog.getByText('/doomed/missing does not exist').waitFor()
+  await assertPlainWords(dialog)
+  await preview(page, 'Open', '/doomed/half')
+  await dialog.getByRole('radio', { name: 'Overwrite them' }).check()
+  await dialog.getByText('/doomed/half/child (you lack the permission').waitFor()
+  await assertAccessible(page)
+  await screenshot(page, 'copy-refused')
+  await dialog.getByRole('radio', { name: 'Keep them' }).check()
+  await dialog.getByText('This creates 0 of 2 nodes').waitFor()
+  assert.deepEqual([await zk.get('/doomed/half'), await zk.get('/doomed/member')], ['mine', 'mine'])
+}
+
+async function readOnlyGrant({ ui }: Shared): Promise<void> {
+  const settings = { 'DigestAuthenticationProvider.superDigest': digestId('admin:secret') }
+  await using server = await startServer({ admin: true, settings })
+  const zk = await server.client()
+  for (const path of ['/own/config', '/shared']) await zk.create(path, '', { createParents: true })
+  const page = await ui.open(`${server.adminUrl}/#/tree?path=/own/config`)
+  const headers = { authorization: `Basic ${btoa('admin:secret')}` }
+  for (const [method, route, data] of [
+    ['POST', 'users', { name: 'orders', password: 'right' }],
+    ['PUT', 'grants', { subject: 'orders', path: '/own', allow: 'write' }],
+    ['PUT', 'grants', { subject: 'orders', path: '/shared', allow: 'read' }],
+  ] as const)
+    await page.request.fetch(`${server.adminUrl}/v1/access/${route}`, {
+      method,
+      headers,
+      data,
+      failOnStatusCode: true,
+    })
+  await signIn(page, 'orders', 'right')
+  await page.request.put(`${server.adminUrl}/v1/access/mode`, {
+    headers,
+    data: { mode: 'enforce' },
+    failOnStatusCode: true,
+  })
+  const dialog = await preview(page, 'Copy', '/shared/config')
+  await dialog.getByText('/shared/config (you lack the permission or the grant').waitFor()
+  await preview(page, 'Open', '/own/copy')
+  await button(dialog, 'Copy').click()
+  await page.getByText('Created 1 node').waitFor()
+  await page.close()
+}
+
+async function colleague(shared: Shared, zk: ZooKeeper): Promise<void> {
+  for (const path of [
+    '/team/source/a',
+    '/team/source/b',
+    '/team/one/b',
+    '/team/two/a',
+    '/team/two/b',
+  ])
+    await zk.create(path, path.endsWith('a') ? path : 'equal', { createParents: true })
+  await zk.create('/team/one/a', 'other')
+  const page = await openNode(shared, '/team/source')
+  const dialog = await preview(page, 'Copy', '/team/one')
+  const overwrite = async (count: number): Promise<void> => {
+    assert.ok(await dialog.getByRole('radio', { name: 'Keep them' }).isChecked())
+    await dialog.getByRole('radio', { name: 'Overwrite them' }).check()
+    await dialog.getByText(`overwrites ${count}`).waitFor()
+    await dialog.locator('[aria-busy=true]').waitFor({ state: 'detached' })
+  }
+  await overwrite(1)
+  // The choice ends with its target.
+  await preview(page, 'Open', '/team/two')
+  await overwrite(1)
+  await zk.set('/team/two/b', 'a colleague')
+  await button(dialog, 'Copy').click()
+  await dialog.getByText('SUBTREE_CHANGED').waitFor()
+  await assertPlainWords(dialog)
+  await screenshot(page, 'copy-conflict')
+  assert.deepEqual(
+    [await zk.get('/team/two/a'), await zk.get('/team/two/b')],
+    ['/team/two/a', 'a colleague'],
+  )
+  await button(dialog, 'Preview again').click()
+  await dialog.getByText('/team/two/b (value)').waitFor()
+  await overwrite(2)
+  await button(dialog, 'Copy').click()
+  await page.getByText('Created 0 nodes and overwrote 2').waitFor()
+}
+
+async function background(shared: Shared, zk: ZooKeeper): Promise<void> {
+  await zk.create('/slow/source', 'value', { createParents: true })
+  const page = await openNode(shared, '/slow/source')
+  let release = Promise.withResolvers<void>()
+  await page.route(/v1\/import.*plan=/, (route) => release.promise.then(() => route.continue()))
+  const startCopy = async (target: string): Promise<void> => {
+    release = Promise.withResolvers()
+    const dialog = await preview(page, 'Copy', target)
+    await button(dialog, 'Copy').click()
+    await dialog.getByText('cannot be cancelled now').waitFor()
+    assert.equal(await button(dialog, 'Cancel').count(), 0)
+    await screenshot(page, 'copy-running')
+    await button(dialog, 'Continue in the background').click()
+  }
+  await startCopy('/slow/taken')
+  await zk.create('/slow/taken', 'theirs')
+  release.resolve()
+  await page.getByText('The copy to /slow/taken did not complete').waitFor()
+  await assertAccessible(page)
+  await screenshot(page, 'copy-failed-later')
+  await button(page, 'Dismiss').click()
+
+  await startCopy('/slow/copy')
+  const address = page.url()
+  await button(page, 'Import').click()
+  const field = page.getByLabel('New path of the subtree')
+  await field.fill('/typed')
+  release.resolve()
+  await page.getByText('Created 1 node').waitFor()
+  assert.deepEqual([page.url(), await field.inputValue()], [address, '/typed'])
 }
 
 async function memberDown({ ui }: Shared): Promise<void> {

@@ -54,6 +54,47 @@ test('a private subtree stays private when its owner copies it, and nobody else 
   assert.equal(importSchema.parse(guess.json).unchangedCount, 0)
 })
 
+test('an import with a plan makes only the changes that its preview showed', async () => {
+  await using server = await startAdminServer()
+  const zk = await server.client()
+  for (const path of ['/app/a', '/copy/a']) await zk.create(path, path, { createParents: true })
+  const { text } = await exportOf(server, '/app')
+  const query = 'path=/copy&existing=overwrite'
+  const planned = async () =>
+    `${query}&plan=${importSchema.parse((await importOf(server, `${query}&preview=true`, text)).json).plan}`
+  const stale = await planned()
+  await zk.transaction().delete('/copy/a').create('/copy/a', 'theirs').commit()
+  const { status, json } = await importOf(server, stale, text)
+  assert.deepEqual(
+    [status, json['code'], await zk.get('/copy/a')],
+    [409, 'SUBTREE_CHANGED', 'theirs'],
+  )
+
+  const fresh = await planned()
+  assert.equal(
+    (await importOf(server, fresh, text.replace('"data":"/app/a"', '"data":""'))).status,
+    409,
+  )
+  await zk.create('/copy/unrelated')
+  assert.equal((await importOf(server, fresh, text)).status, 200)
+  assert.equal(await zk.get('/copy/a'), '/app/a')
+})
+
+test('an import that an ACL forbids in part writes nothing', async () => {
+  await using server = await startAdminServer()
+  const zk = await server.client()
+  await zk.addAuth('digest', 'owner:pw')
+  for (const path of ['/app/a', '/copy/a']) await zk.create(path, path, { createParents: true })
+  await zk.set('/app', 'new')
+  await zk.setAcl('/copy/a', creatorAcl)
+  const { text } = await exportOf(server, '/app')
+  const { status, json } = await importOf(server, 'path=/copy&existing=overwrite', text)
+  assert.deepEqual(
+    [status, json['code'], (await zk.exists('/copy'))!.version],
+    [403, 'IMPORT_REFUSED', 0],
+  )
+})
+
 test('bad input is refused, and nothing is written', async () => {
   await using server = await startAdminServer()
   const zk = await server.client()

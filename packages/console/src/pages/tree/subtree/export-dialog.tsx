@@ -9,7 +9,9 @@ import { useWrite, WriteError } from '../../../components/use-write.tsx'
 import { UserText } from '../../../components/user-text.tsx'
 import { formatBytes, formatCount } from '../../../format/format.ts'
 import { nameOf } from '../paths.ts'
+import { completeExport, ExportChoices } from './export-choices.tsx'
 import { download, type ExportedFile, exportFile } from './subtree-files.ts'
+import { useClosing } from './use-closing.ts'
 
 export function ExportDialog({
   path,
@@ -18,13 +20,14 @@ export function ExportDialog({
   readonly path: string
   readonly onClose: () => void
 }) {
-  const [hasAcls, setHasAcls] = useState(true)
+  const [choice, setChoice] = useState(completeExport)
+  const { signal, quietly } = useClosing()
   const [exported, setExported] = useState<ExportedFile>()
   const reading = useWrite(() => {})
   useEffect(() => {
     setExported(undefined)
-    reading.run(async () => setExported(await exportFile(path, hasAcls)))
-  }, [hasAcls])
+    reading.run(quietly(async () => setExported(await exportFile({ path, ...choice }, signal))))
+  }, [choice])
   const save = (): void => {
     download(exported!.file, `${path === '/' ? 'tree' : nameOf(path)}.json`)
     onClose()
@@ -35,15 +38,7 @@ export function ExportDialog({
         <code>
           <UserText text={path} isPath />
         </code>
-        <label class="row">
-          <input
-            type="checkbox"
-            checked={hasAcls}
-            disabled={reading.isBusy}
-            onChange={(event) => setHasAcls(event.currentTarget.checked)}
-          />
-          Include the ACLs
-        </label>
+        <ExportChoices value={choice} isDisabled={reading.isBusy} onChange={setChoice} />
         {reading.isBusy && <Loading label="Reading the subtree…" />}
         {exported && (
           <>

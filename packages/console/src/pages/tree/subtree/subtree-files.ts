@@ -1,6 +1,6 @@
 /** Transfers the files of `quorate export`. */
 import { ApiError } from '@quorate/admin/v1/client/api-error'
-import type { Import, ImportQuery } from '@quorate/admin/v1/contract/subtree'
+import type { ExportQuery, Import, ImportQuery } from '@quorate/admin/v1/contract/subtree'
 import { request, requestStream } from '../../../api/request.ts'
 
 export interface ExportedFile {
@@ -15,9 +15,10 @@ const timeoutMs = 3_600_000
 /** The head of a file names its root. */
 const headBytes = 65_536
 
-export async function exportFile(path: string, acls: boolean): Promise<ExportedFile> {
-  const response = await requestStream('GET /v1/export', { query: { path, acls } })
+export async function exportFile(query: ExportQuery, signal: AbortSignal): Promise<ExportedFile> {
+  const response = await requestStream('GET /v1/export', { query, signal })
   const file = await response.blob().catch(() => {
+    signal.throwIfAborted()
     throw new ApiError(0, 'SERVER_UNREACHABLE', 'The download was interrupted.')
   })
   const { headers } = response
@@ -25,10 +26,14 @@ export async function exportFile(path: string, acls: boolean): Promise<ExportedF
   return { file, nodeCount: Number(headers.get('quorate-node-count')), warnings }
 }
 
-export async function importFile(file: Blob, query: ImportQuery): Promise<Import> {
+export async function importFile(
+  file: Blob,
+  query: ImportQuery,
+  signal?: AbortSignal,
+): Promise<Import> {
   if (file.size > bytesMax)
     throw new ApiError(413, 'TOO_LARGE', 'The file has more than 32 MiB. Use "quorate import".')
-  return await request('POST /v1/import', { query, body: file, timeoutMs })
+  return await request('POST /v1/import', { query, body: file, timeoutMs, signal })
 }
 
 /** The path from which the file was exported, if its start shows that. */
