@@ -174,10 +174,10 @@ for (const kind of serversOfEitherKind) {
       await untilReported(first, 'listed')
       await using second = await register(server, '/g/web --port 80 --id x')
       await untilReported(second, 'listed')
-      const before = await zk.exists('/g/web/x')
+      const stat = await zk.exists('/g/web/x')
       first.signal('SIGTERM')
       await first.exited
-      assert.equal((await zk.exists('/g/web/x'))?.czxid, before!.czxid)
+      assert.equal((await zk.exists('/g/web/x'))?.czxid, stat!.czxid)
     })
 
     it('does not start the command if the servers refuse the instance', async () => {

@@ -11,6 +11,7 @@ import type { ValueCodec, Zxid } from '@quorate/client/core'
 import { valueCodecOf } from '@quorate/client/codecs/value-codec'
 import { isJsonObject, parseJson } from '@quorate/protocol/platform/json'
 import { type Cache, cache } from '../cache/cache.ts'
+import type { CacheChanges } from '../cache/cache-change.ts'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import type { Limit } from '../foundation/limit.ts'
 import { mayResume, pause, Setbacks } from '../foundation/outcome.ts'
@@ -30,11 +31,40 @@ export const disabledIdsCodec: ValueCodec<readonly string[]> = {
   },
 }
 
+interface WatchedService {
+  readonly node: Cache<readonly string[]>
+  userCount: number
+}
+
+/** The instances of one client share the cache of their service's node, because a connection has a limited number of streams. */
+const servicesByClient = new WeakMap<BytesClient, Map<string, WatchedService>>()
+
+/** @returns the cache, and a function to call once when it is no longer needed */
+function watchService(
+  zk: BytesClient,
+  path: string,
+): readonly [Cache<readonly string[]>, release: () => Promise<void>] {
+  const servicesByPath = servicesByClient.get(zk) ?? new Map<string, WatchedService>()
+  const service = servicesByPath.get(path) ?? {
+    node: cache(zk, path, { scope: 'node', codec: disabledIdsCodec }),
+    userCount: 0,
+  }
+  servicesByClient.set(zk, servicesByPath.set(path, service))
+  service.userCount++
+  const release = async (): Promise<void> => {
+    if (--service.userCount > 0) return
+    servicesByPath.delete(path)
+    await service.node.close()
+  }
+  return [service.node, release]
+}
+
 /** Follows the mark of one instance. If the service's node cannot be watched, the instance has no mark. */
 export class DisabledMark implements AsyncDisposable {
   readonly #zk: BytesClient
   readonly #id: string
   readonly #service: Cache<readonly string[]>
+  readonly #changes: CacheChanges<readonly string[]>
   readonly #listeners = new Set<() => void>()
   /** The version of the service's node that is known to have the mark. Undefined while there is no mark. */
   #setIn: { readonly czxid: Zxid; readonly mzxid: Zxid } | undefined
@@ -43,9 +73,13 @@ export class DisabledMark implements AsyncDisposable {
   constructor(zk: BytesClient, { path, id }: { readonly path: string; readonly id: string }) {
     this.#zk = zk
     this.#id = id
-    this.#service = cache(zk, path, { scope: 'node', codec: disabledIdsCodec })
-    // The cache reports its own failure.
-    this.#follow().catch(() => {})
+    const [service, release] = watchService(zk, path)
+    this.#service = service
+    this.#changes = service.changes()
+    // The cache reports its own failure, which ends the feed too.
+    this.#follow()
+      .finally(release)
+      .catch(() => {})
   }
 
   get isSet(): boolean {
@@ -73,11 +107,11 @@ export class DisabledMark implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true
-    await this.#service.close()
+    await this.#changes[Symbol.asyncDispose]()
   }
 
   async #follow(): Promise<void> {
-    for await (const _ of this.#service) {
+    for await (const _ of this.#changes) {
       const node = this.#service.node(this.#service.path)
       if (this.isSet && node !== undefined && node.czxid !== this.#setIn?.czxid)
         this.#setIn = (await this.#restore()) ?? node

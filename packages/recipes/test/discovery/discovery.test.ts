@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { Perms, ZooKeeper } from '@quorate/client/core'
+import { nodeWorld } from '@quorate/client/node/node-world'
 import {
   type Candidate,
   parseUriSpec,
@@ -134,6 +136,14 @@ describe('a registered instance', () => {
     })
   })
 
+  it('needs no permission to read the node of its service', limits, async () => {
+    const acl = [{ perms: Perms.all & ~Perms.read, id: { scheme: 'world', id: 'anyone' } }]
+    await zk.create(base, '', { createParents: true })
+    await zk.create(`${base}/api`, '', { acl })
+    await using registered = await serviceDiscovery(zk, base).register({ name: 'api' })
+    assert.equal(registered.isRegistered, true)
+  })
+
   it('is gone when its session is', limits, async () => {
     const lost = await server.client()
     const registered = await serviceDiscovery(lost, base).register({ name: 'api', id: 'a' })
@@ -216,6 +226,25 @@ describe('a provider', () => {
     assert.equal(ids(provider, 2), 'bb')
     provider.noteError(b)
     assert.equal(ids(provider, 4), 'abab')
+  })
+
+  it('reports each unreadable entry once, and serves the others', limits, async () => {
+    const warnings: string[] = []
+    const warn = ({ message }: Error): void => void warnings.push(message)
+    await using client = new ZooKeeper(server.connectString, {}, { ...nodeWorld, warn })
+    await serviceDiscovery(zk, base).register({ name: 'api', id: 'a' })
+    await zk.create(`${base}/api/b`, 'secret')
+    await using provider = serviceDiscovery(client, base).provider('api')
+    await provider.ready()
+    assert.deepEqual([ids(provider, 2), provider.unreadable], ['aa', ['b']])
+    await zk.set(`${base}/api/b`, 'still broken')
+    await zk.create(`${base}/api/c`, '{"name":"api"}')
+    await zk.set(`${base}/api/b`, '{"name":"api","id":"b"}')
+    await untilKnown(provider, 2)
+    assert.deepEqual(provider.unreadable, ['c'])
+    assert.equal(warnings.length, 2)
+    assert.match(warnings[0], /skips \S+\/api\/b\. It is not JSON\.$/)
+    assert.match(warnings[1], /skips \S+\/api\/c\..* The id .* must be a string/)
   })
 
   it('continues with what it saw last while its connection is lost', limits, async () => {

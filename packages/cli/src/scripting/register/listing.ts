@@ -30,7 +30,10 @@ export interface ListingOptions extends ScriptArguments {
 export type InstanceState = 'listed' | 'disabled' | 'unlisted'
 export type OnState = (state: InstanceState, instance: Instance) => void
 
-const retryAfterMs = 1_000
+/** The client has already waited for a server. */
+const outagePauseMs = 250
+/** A refusal lasts until an operator acts, and each attempt may open a session. */
+const refusalPauseMs = 5_000
 /** Long enough for an election, and short enough to leave time for the command within Docker's 10 seconds. */
 const leaveMsMax = 4_000
 
@@ -114,7 +117,7 @@ export class Listing implements Disposable {
       } catch (error) {
         if (!this.#outlastsRefusals && !isOutage(error)) return this.#accepted.reject(error)
         this.#unreachable.resolve()
-        await this.#pauseAfter(error)
+        await this.#pauseAfter(error as Failure)
       }
       this.#hasSession = false
     }
@@ -147,7 +150,7 @@ export class Listing implements Disposable {
         )
       } catch (error) {
         if (hasEnded(zk)) throw error
-        await this.#pauseAfter(error)
+        await this.#pauseAfter(error as Failure)
       }
     }
   }
@@ -208,12 +211,13 @@ export class Listing implements Disposable {
     this.#onState(state, this.#instance!)
   }
 
-  async #pauseAfter(error: unknown): Promise<void> {
+  async #pauseAfter(failure: Failure): Promise<void> {
     const { signal } = this.#leaving
     if (signal.aborted) return
-    const { code } = error as Failure
-    this.#warnOnce(`Cannot register, and still trying: ${failureText(error as Failure)}`, code)
-    await delay(retryAfterMs, undefined, { signal }).catch(() => {})
+    this.#warnOnce(`Still trying to register. ${failureText(failure)}`, failure.code)
+    await delay(isOutage(failure) ? outagePauseMs : refusalPauseMs, undefined, { signal }).catch(
+      () => {},
+    )
   }
 
   #warnOnce(text: string, key = text): void {

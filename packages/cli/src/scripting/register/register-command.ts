@@ -153,9 +153,12 @@ function instanceId(text: string, flag: string): string {
 }
 
 function json(text: string, flag: string): unknown {
-  const value = parseJson(text)
-  if (value !== undefined) return value
-  throw new Error(`Invalid ${flag}: expected JSON, such as '{"zone":"a"}'.`)
+  if (parseJson(text) === undefined)
+    throw new Error(`Invalid ${flag}: expected JSON, such as '{"zone":"a"}'.`)
+  return JSON.parse(text, (_, value: unknown) => {
+    if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
+    throw new Error(`Invalid ${flag}: a number is too large to be kept exactly. Put it in quotes.`)
+  })
 }
 
 /** @throws Error that says which argument is wrong */

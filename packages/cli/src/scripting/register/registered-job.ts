@@ -14,6 +14,8 @@ export interface JobOptions {
 
 /** Servers that accept connections but do not answer must not keep the command from starting. */
 const startDelayMsMax = 5_000
+/** After a second signal, the removal of the node may still be in flight. */
+const lastLeaveMs = 1_000
 
 export class RegisteredJob {
   readonly #options: JobOptions
@@ -41,11 +43,9 @@ export class RegisteredJob {
     const exited = job?.exited ?? new Promise<never>(() => {})
     const checking = new AbortController()
     void this.#followHealth(listing, checking.signal)
-    try {
-      await Promise.race([exited, this.#interruption.promise])
-    } finally {
-      checking.abort()
-    }
+    // If the command cannot be started, the instance leaves before that is reported.
+    await Promise.race([exited.catch(() => {}), this.#interruption.promise])
+    checking.abort()
     const left = listing.leave()
     if (this.#signal !== undefined) {
       await Promise.race([left, this.#secondSignal.promise])
@@ -53,9 +53,9 @@ export class RegisteredJob {
         await raceWithin(this.#options.drainMs, [exited, this.#secondSignal.promise])
     }
     if (job === undefined) return 0
-    const exitCode = await this.#stop(job)
-    await (this.#isStopping ? raceWithin(1_000, [left]) : left)
-    return exitCode
+    return await this.#stop(job).finally(() =>
+      this.#isStopping ? raceWithin(lastLeaveMs, [left]) : left,
+    )
   }
 
   /** Gives the servers a chance to refuse the instance before its command starts. */
