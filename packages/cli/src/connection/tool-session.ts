@@ -59,7 +59,7 @@ export interface SessionArguments {
   /** From `--acl`. */
   readonly defaultAcl?: readonly Acl[]
   /** Closes the client at once, even if it is still connecting. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 /** @throws Error that says which argument is wrong */
@@ -98,7 +98,7 @@ export async function withSession<Result>(
   })
   using _ = signal && addAbortListener(signal, () => void zk.close({ deadlineMs: 0 }))
   try {
-    await openSession(zk, { servers, timeoutMs }, credentials, warn)
+    await openSession(zk, { servers, timeoutMs, signal }, credentials, warn)
     return await work(zk, credentials)
   } catch (error) {
     const denial = causeWithCode(error, 'NoAuth')
@@ -116,7 +116,7 @@ export function hasLogin({ digest, sasl, tls }: ConnectionSecurity): boolean {
   return (digest ?? sasl ?? tls?.cert) !== undefined
 }
 
-type Target = Pick<SessionArguments, 'servers' | 'timeoutMs'>
+type Target = Pick<SessionArguments, 'servers' | 'timeoutMs' | 'signal'>
 
 /** Waits for servers that are down, but not for those that all refuse the TLS settings. */
 async function openSession(
@@ -149,6 +149,7 @@ async function openSession(
     await zk.sync()
   } catch (cause) {
     isWaiting = false
+    target.signal?.throwIfAborted()
     if (refusal !== undefined) throw unreachable(servers, refusal, cause)
     throw await sessionFailure(zk, target, credentials, cause)
   }

@@ -27,8 +27,8 @@ export interface ListingOptions extends ScriptArguments {
   readonly sessionTimeoutMs: number
 }
 
-export type InstanceState = 'listed' | 'disabled' | 'unlisted'
-export type OnState = (state: InstanceState, instance: Instance) => void
+type InstanceState = 'listed' | 'disabled' | 'unlisted'
+type OnState = (state: InstanceState, instance: Instance) => void
 
 /** The client has already waited for a server. */
 const outagePauseMs = 250

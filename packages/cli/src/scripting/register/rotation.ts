@@ -12,7 +12,7 @@ import type { ScriptArguments } from '../script-command.ts'
 import { ScriptError } from '../script-error.ts'
 import { codec, type Instance } from './first-steps.ts'
 
-export interface RotationChange {
+interface RotationChange {
   readonly id: string
   readonly isEnabled: boolean
   /** Whether to disable an ID that is not listed. */
