@@ -168,7 +168,7 @@ const interopRows = (): readonly Row[] => [
   ['interop/recipes', 295, 'light', interop('recipes/*')],
   ['interop/scaling', 80, 'heavy', interop('scaling/*')],
   ['interop/security', 300, 'light', interop('security/!(client-tls)')],
-  ['interop/services', 60, 'light', interop('services/*')],
+  ['interop/services', 130, 'light', interop('services/*')],
   ['interop/shards', 180, 'light', interop('shards/*')],
   ['interop/shadow', 230, 'heavy', interop('shadow/*')],
   ['interop/stalls', 135, 'alone', interop('stalls/stalls')],

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { creatorAcl, openAcl, Perms, type ZooKeeper } from '@quorate/client'
+import { config } from '@quorate/recipes'
 import { ApplyScene, numberedFiles } from './apply-scene.ts'
 
 type Interference = (zk: ZooKeeper, root: string) => Promise<unknown>
@@ -25,6 +26,7 @@ export function applyCases(address: () => string): void {
   test('writes no unchanged node, and so fires none of their watches', unchanged)
   test('prunes, but keeps the nodes of sessions and recipes, and their ancestors', pruning)
   test("gives a new node its parent's ACL, and leaves existing ACLs", inheritance)
+  test("adds its values to a configuration's history, and gives no other node one", versions)
   test('says so first if a change exceeds one request, and deletes last', oversized)
 
   for (const [what, node, interfere] of interferences)
@@ -139,4 +141,25 @@ async function oversized(scene: ApplyScene): Promise<void> {
   assert.deepEqual([code, old, theirs], [4, '1', 'theirs'])
   assert.equal((await scene.apply(files, ...flags)).code, 0)
   assert.deepEqual(await scene.files(), files)
+}
+
+async function versions(scene: ApplyScene): Promise<void> {
+  const { zk, root } = scene
+  const options = { schema: { parse: Number } }
+  const others = (value: string) => ({ plain: value, 'named/.value': value, 'named/history/a': '' })
+  await scene.applied({ rate: '1', ...others('1') })
+  await using first = config(zk, `${root}/rate`, options)
+  await first.set(2)
+  await first.close()
+  await zk.set(`${root}/rate`, '3')
+  for (const value of ['4', '5']) await scene.applied({ rate: value, ...others(value) }, '--prune')
+
+  await zk.sync()
+  await using later = config(zk, `${root}/rate`, options)
+  const values = (await later.history()).map(({ value }) => value)
+  assert.deepEqual(values, [5, 4, 3, 2, 1])
+  await later.rollBack(3)
+  assert.equal(later.value, 4)
+  assert.deepEqual(await zk.children(`${root}/plain`), [])
+  assert.deepEqual(await zk.children(`${root}/named/history`), ['a'])
 }

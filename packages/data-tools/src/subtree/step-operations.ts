@@ -26,7 +26,7 @@ export function operationsOf(step: Step, grant: Acl | undefined, limits: Request
   const raises = changes.includes('version')
   if (!raises && !changes.includes('value')) return checks
   const set = { type: OpCode.setData, path, data: node.data ?? null, version }
-  return [...checks, ...raising(set, raises ? node.version! : 0, limits)]
+  return [...checks, ...raising(set, raises ? node.version! : 0, limits), ...(node.alongside ?? [])]
 }
 
 export function stateOf(node: WantedNode, grant: Acl | undefined): NodeState {

@@ -4,6 +4,7 @@ import { hasCode } from '@quorate/client/zookeeper-error'
 import { counted, type Reporter } from '../reporting.ts'
 import type { CounterLimits } from '../undo/sequence-counters.ts'
 import type { ApplySource, SourceNode } from './apply-source.ts'
+import { type ConfigVersions, planConfigVersions } from './config-versions.ts'
 import type { Client } from './export-format.ts'
 import { LiveTree, type SeenNode, shownValueLimits } from './live-tree.ts'
 import { type NewAcl, NewAcls } from './new-acls.ts'
@@ -29,6 +30,7 @@ export class SubtreeApply {
   readonly #source: ApplySource
   readonly #options: ApplyOptions
   readonly #acls: NewAcls
+  #versions: ConfigVersions | undefined
 
   /** Reads the tree. @throws ZooKeeperError */
   static async prepare(
@@ -43,7 +45,9 @@ export class SubtreeApply {
     const pruning = options.prunes
       ? await findPruning(live, source, options)
       : { deleted: [], kept: [] }
-    return new SubtreeApply({ source, options, live, acls, pruning })
+    const apply = new SubtreeApply({ source, options, live, acls, pruning })
+    apply.#versions = await planConfigVersions(zk, apply.plan, source)
+    return apply
   }
 
   private constructor(parts: {
@@ -103,6 +107,10 @@ export class SubtreeApply {
   async run(zk: Client, isAuthenticated: boolean, reporter: Reporter): Promise<boolean> {
     const refusal = this.refusal()
     if (refusal !== undefined) throw refusal
+    for (const path of this.#versions!.gapPaths)
+      reporter.warn(
+        `The new version of ${path} gets no entry in its history, because of their ACLs. The application's next write repairs them.`,
+      )
     const progress = reporter.startProgress('Applying')
     const writer = new SubtreeWriter(zk, {
       ...this.#options,
@@ -139,7 +147,11 @@ export class SubtreeApply {
       const { path, type } = node
       const seen = plan.live.get(path)
       if (seen === undefined) yield this.#newNode(node, this.#source.isParentByPath.get(path)!)
-      else yield { path, data: this.#valueOf(node, seen), acl: undefined, type, needsCreate: false }
+      else {
+        const data = this.#valueOf(node, seen)
+        const alongside = this.#versions?.opsByPath.get(path)
+        yield { path, data, acl: undefined, type, needsCreate: false, alongside }
+      }
     }
   }
 
@@ -154,9 +166,10 @@ export class SubtreeApply {
     return { path, data, acl: choice.acl, type, ttl, sequence, needsCreate }
   }
 
-  #valueOf({ data }: SourceNode, { value, stat }: SeenNode): WantedNode['data'] {
+  #valueOf({ data }: SourceNode, { value, stat, type }: SeenNode): WantedNode['data'] {
     if (this.#source.knowsNull || data?.length) return data
-    if (data === undefined && !this.#options.prunes) return undefined
+    // A container's value belongs to a recipe, as the list of a service's disabled instances does.
+    if (data === undefined && (!this.#options.prunes || type === 'container')) return undefined
     return value === null || stat?.dataLength === 0 ? undefined : noBytes
   }
 }

@@ -10,6 +10,7 @@
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { Acl } from '@quorate/client'
+import type { MultiOp } from '@quorate/protocol/client/multi-records'
 import { ancestorsOf, parentOf } from '@quorate/protocol/client/path-relations'
 import { isAbove } from '../undo/node-states.ts'
 import type { ExportedNode } from './export-format.ts'
@@ -22,6 +23,8 @@ export interface WantedNode extends Omit<ExportedNode, 'data'> {
   readonly needsCreate: boolean
   /** It lies above the subtree, and so is neither compared nor counted. */
   readonly isAncestor?: boolean
+  /** Further operations in the transaction that writes its new value. */
+  readonly alongside?: readonly MultiOp[] | undefined
 }
 
 export type Change = 'value' | 'ACL' | 'version'

@@ -7,7 +7,7 @@
 import { hasCode } from '@quorate/client/zookeeper-error'
 import { printableJson } from '@quorate/log/tools/printable-text'
 import { printLines } from '../../terminal/text-output.ts'
-import { requireReadable, warnOfDisconnects } from '../follow.ts'
+import { requireReadable } from '../follow.ts'
 import { endingSignals, onSignals } from '../process/job-signals.ts'
 import { Job, leftoverGraceMs } from '../process/job.ts'
 import { ScriptError } from '../script-error.ts'
@@ -18,11 +18,10 @@ const firstRetryMs = 1_000
 const retryMsMax = 30_000
 
 export async function runOnChange(watching: Watching): Promise<void> {
-  const { zk, options, messages } = watching
+  const { zk, options } = watching
   await requireReadable(zk, options.path)
   const runs = new Runs(watching)
-  using _signals = onSignals(endingSignals, (signal) => runs.end(signal))
-  using _warnings = warnOfDisconnects(zk, messages)
+  using _ = onSignals(endingSignals, (signal) => runs.end(signal))
   await using states = new SettledStates(watching)
   let failure: { readonly error: unknown } | undefined
   states

@@ -9,6 +9,7 @@ import { mayPass } from '@quorate/client/passing-errors'
 import { hasCode } from '@quorate/client/zookeeper-error'
 import { cache } from '@quorate/recipes/cache/cache'
 import { Condition } from '@quorate/recipes/foundation/condition'
+import { warnOfDisconnects } from '../follow.ts'
 import { withoutDeadline } from '../script-command.ts'
 import { type SubtreeCache, subtreeJson } from './subtree-json.ts'
 import type { Watching } from './watching.ts'
@@ -38,7 +39,8 @@ export class SettledStates implements AsyncDisposable {
 
   /** Never resolves. @throws ZooKeeperError; RecipeError CacheTooLarge */
   async follow(report: (json: string) => void): Promise<never> {
-    const { options, messages } = this.#watching
+    const { zk, options, messages } = this.#watching
+    using _ = warnOfDisconnects(zk, messages)
     this.#noteChanges().catch((error: unknown) => this.#changes.fail(error))
     await this.#copy.ready()
     if (this.#copy.size === 0) messages.warn(`${options.path} does not exist yet.`)
