@@ -95,6 +95,22 @@ test('an import that an ACL forbids in part writes nothing', async () => {
   )
 })
 
+test('an export that leaves out many nodes with any names has a short header', async () => {
+  await using server = await startAdminServer()
+  const zk = await server.client()
+  await zk.addAuth('digest', 'owner:pw')
+  await zk.create('/app')
+  for (let at = 0; at < 200; at++) await zk.create(`/app/秘密${at}`, '', { acl: creatorAcl })
+  const response = await fetch(`${server.adminUrl}/v1/export?path=/app&skipUnreadable=true`)
+  const header = response.headers.get('quorate-warnings')!
+  assert.match(
+    (JSON.parse(header) as string[]).join(),
+    /^Left out \/app\/秘密0 .* 1\d\d more warnings/,
+  )
+  assert.ok(header.length < 3_000)
+  assert.doesNotMatch(await response.text(), /秘密/)
+})
+
 test('bad input is refused, and nothing is written', async () => {
   await using server = await startAdminServer()
   const zk = await server.client()

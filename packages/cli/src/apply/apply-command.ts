@@ -16,7 +16,7 @@ import { type Command, defineCommand } from '../arguments/command.ts'
 import { withInputFile } from '../backup/piped-input.ts'
 import { hasLogin, withSession } from '../connection/tool-session.ts'
 import { ExportFile } from '../import/export-file.ts'
-import { conflictExitCodeOf, diffOf, printDifferences, stepLine } from '../import/plan-report.ts'
+import { conflictExitCodeOf, diffOf, printSteps } from '../import/plan-report.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { startProgress } from '../terminal/progress.ts'
 import { printLines, type TextOutput } from '../terminal/text-output.ts'
@@ -43,7 +43,7 @@ export const run: Command = defineCommand(
       const outcome = await applyOrPlan(source, options, messages)
       const { apply } = outcome
       if (options.isJson) printJson(outcome, options, output)
-      else print(outcome, options, messages)
+      else print(outcome, options, messages, output)
       const refusal = options.mode === 'write' ? undefined : apply.refusal()
       if (refusal !== undefined && options.mode === 'dry-run') throw refusal
       if (refusal !== undefined) messages.warn(refusal.message)
@@ -94,10 +94,10 @@ function print(
   { apply, isAtomic }: Outcome,
   { mode, root }: ApplyArguments,
   { say }: Messages,
+  output: TextOutput,
 ): void {
   const { plan, pruning } = apply
-  if (mode === 'write') for (const step of plan.writes()) say(stepLine(step))
-  else printDifferences(plan, say)
+  printSteps(plan, output, { showsValues: mode !== 'write' })
   for (const { path, reason } of pruning.kept) say(`keep ${path} (${textByReason[reason]})`)
   const { create, update, delete: deleted, keep } = countsOf(plan.steps())
   const created = counted(create, 'node')

@@ -9,17 +9,24 @@ import { withInputFile } from '../backup/piped-input.ts'
 import { hasLogin, withSession } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { startProgress } from '../terminal/progress.ts'
+import type { TextOutput } from '../terminal/text-output.ts'
 import { ExportFile } from './export-file.ts'
 import { type ImportArguments, importSyntax } from './import-arguments.ts'
-import { conflictExitCodeOf, printDifferences } from './plan-report.ts'
+import { conflictExitCodeOf, printSteps } from './plan-report.ts'
 
 export const run: Command = defineCommand(
   importSyntax,
-  (options, messages) => withInputFile(options.file, (path) => work(path, options, messages)),
+  (options, messages, output) =>
+    withInputFile(options.file, (path) => work(path, options, messages, output)),
   conflictExitCodeOf,
 )
 
-async function work(path: string, options: ImportArguments, messages: Messages): Promise<void> {
+async function work(
+  path: string,
+  options: ImportArguments,
+  messages: Messages,
+  output: TextOutput,
+): Promise<void> {
   const file = new ExportFile(path, options.file === '-' ? 'standard input' : options.file)
   try {
     const advice = commandAdvice(options.existing)
@@ -27,12 +34,11 @@ async function work(path: string, options: ImportArguments, messages: Messages):
     const subtree = new SubtreeImport(file.content, { ...options, advice }, reporter)
     await withSession(options, messages, async (zk, credentials) => {
       const plan = await subtree.plan(zk, options.isDryRun ? shownValueLimits : undefined)
-      if (!options.isDryRun)
-        return void (await subtree.run(zk, plan, {
-          isAuthenticated: hasLogin(credentials),
-          isApproved: false,
-        }))
-      printDifferences(plan, messages.say)
+      if (!options.isDryRun) {
+        await subtree.run(zk, plan, { isAuthenticated: hasLogin(credentials), isApproved: false })
+        return
+      }
+      printSteps(plan, output, { showsValues: true })
       checkObstacles(plan.ephemeralObstacles())
       const reason = await splitReasonOf(zk, plan, options)
       if (reason !== undefined)

@@ -1,9 +1,11 @@
-/** How `quorate apply` and `quorate import` show a plan. `say` escapes each line. */
+/** How `quorate apply` and `quorate import` show a plan. */
 import { isUtf8 } from 'node:buffer'
 import { counted } from '@quorate/data-tools/reporting'
 import { noteOf, type Step, type SubtreePlan } from '@quorate/data-tools/subtree/subtree-plan'
+import { printableText } from '@quorate/log/tools/printable-text'
 import { FILE_HEADERS_ONLY, formatPatch, structuredPatch } from 'diff'
 import type { Failure } from '../arguments/command.ts'
+import { type TextOutput, unlessClosed } from '../terminal/text-output.ts'
 
 export const conflictExitCode = 4
 
@@ -14,18 +16,25 @@ export function conflictExitCodeOf({ code }: Failure): number | undefined {
   return code === 'SUBTREE_CHANGED' ? conflictExitCode : undefined
 }
 
-export function stepLine(step: Step): string {
+/** Lists the steps that write, and the nodes that are kept although they differ. */
+export function printSteps(
+  plan: SubtreePlan,
+  output: TextOutput,
+  { showsValues }: { readonly showsValues: boolean },
+): void {
+  unlessClosed(() => {
+    for (const step of plan.steps()) {
+      if (step.action === 'keep' && step.changes.length === 0) continue
+      const diff = showsValues ? diffOf(step) : undefined
+      for (const line of [stepLine(step), ...(diff ?? [])]) output.line(printableText(line))
+    }
+  })
+}
+
+function stepLine(step: Step): string {
   const note = 'changes' in step ? noteOf(step) : 'value'
   const line = `${step.action} ${step.path}`
   return step.action === 'keep' || note !== 'value' ? `${line} (differs: ${note})` : line
-}
-
-export function printDifferences(plan: SubtreePlan, say: (text: string) => void): void {
-  for (const step of plan.steps()) {
-    if (step.action === 'keep' && step.changes.length === 0) continue
-    say(stepLine(step))
-    for (const line of diffOf(step) ?? []) say(line)
-  }
 }
 
 /** The value of a node to delete is not shown, because after a mistyped path it is somebody else's. */
@@ -45,9 +54,11 @@ export function diffOf(step: Step): readonly string[] | undefined {
     before && hash === undefined && node.data
       ? hunksOf({ from: path, to: path }, [before, after])
       : undefined
-  const sizeOf = (value: unknown, length: number): string =>
-    value ? counted(length, 'byte') : 'null'
   return hunks ?? [`${sizeOf(before, stat!.dataLength)} -> ${sizeOf(node.data, after.length)}`]
+}
+
+function sizeOf(value: unknown, length: number): string {
+  return value ? counted(length, 'byte') : 'null'
 }
 
 /** Undefined for binary values, and for texts that differ too much. */

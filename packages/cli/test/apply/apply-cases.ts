@@ -59,7 +59,7 @@ async function atomicity(scene: ApplyScene): Promise<void> {
   const reading = (async () => {
     while (!views.has('333')) {
       const results = await scene.zk.multiRead(reads)
-      views.add(results.map((it) => (it.error ? it.error.code : it.value)).join(''))
+      views.add(results.map((read) => (read.error ? read.error.code : read.value)).join(''))
     }
   })()
   for (const value of '123') await scene.applied(numberedFiles(300, value))

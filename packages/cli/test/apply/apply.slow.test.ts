@@ -60,11 +60,23 @@ describe('the output', () => {
     await using scene = await start()
     await scene.applied(before)
     assert.deepEqual((await scene.applied(files, '--prune', '--dry-run')).split('\n'), [
-      ...['update /binary', '2 bytes -> 1 byte'],
-      ...['create /new', '--- /dev/null', '+++ /new', '@@ -0,0 +1,1 @@', '+n'],
-      ...['update /text', '--- /text', '+++ /text', '@@ -1,2 +1,2 @@', ' a', '-b'],
-      ...[String.raw`+\u001b[31m\r`, 'delete /old'],
-      ...['Would create 1 node, update 2 and delete 1. Nothing was written.', ''],
+      'update /binary',
+      '2 bytes -> 1 byte',
+      'create /new',
+      '--- /dev/null',
+      '+++ /new',
+      '@@ -0,0 +1,1 @@',
+      '+n',
+      'update /text',
+      '--- /text',
+      '+++ /text',
+      '@@ -1,2 +1,2 @@',
+      ' a',
+      '-b',
+      String.raw`+\u001b[31m\r`,
+      'delete /old',
+      'Would create 1 node, update 2 and delete 1. Nothing was written.',
+      '',
     ])
     assert.equal(scene.proxy.writeCount, 1)
     assert.equal(
@@ -219,7 +231,7 @@ it('takes an export file, whose versions it ignores', async () => {
   assert.deepEqual(await scene.files(), { a: '1', b: '3' })
   const stats = [await zk.exists(`${root}/a`), await zk.exists(`${root}/b`)]
   assert.deepEqual(
-    stats.map((it) => it!.version),
+    stats.map((stat) => stat!.version),
     [2, 0],
   )
 })

@@ -38,7 +38,7 @@ export const plainAdvice: ImportAdvice = {
   tooLarge: 'Shorten its value',
   exists: 'Choose another path, or whether to keep or to overwrite the existing nodes.',
   failed: 'Fix the cause, and repeat the import.',
-  changed: 'Preview the import again.',
+  changed: 'Preview it again.',
   lowCounter: 'That needs the permissions to create and delete its children, and to administer it.',
   lowCounters: 'Repeat the import as a user who has all permissions on those nodes.',
   repeatForCounters: 'repeat the import.',

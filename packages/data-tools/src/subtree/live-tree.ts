@@ -78,7 +78,7 @@ export class LiveTree {
   async readSubtree(root: string, paths: Iterable<string>): Promise<void> {
     await this.#zk.sync()
     await this.read([root, parentOf(root)].slice(0, root === '/' ? 1 : 2))
-    for (let at = parentOf(root); root !== '/' && at !== '/' && !this.get(at); at = parentOf(at))
+    for (let at = parentOf(root); at !== '/' && !this.get(at); at = parentOf(at))
       await this.read([parentOf(at)])
     if (!this.#mayHaveChildren(root)) return
     const pathsByDepth = Map.groupBy(paths, depthOf)

@@ -18,7 +18,7 @@ export interface UndoRequest extends UndoTarget, Partial<CounterLimits> {
   /** More than this is refused with UNDO_TOO_LARGE. */
   readonly limit?: UndoLimit
   /** Ends the reading of the history. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
   readonly progressed?: (state: ProgressState) => void
   /** Each calls `work` with a client of one server, unless that is unreachable. They are asked for missing values. */
   readonly otherServers?: () => Promise<

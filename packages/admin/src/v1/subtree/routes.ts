@@ -1,7 +1,8 @@
 /** `/v1/export` and `/v1/import`. A copy is an export and an import. */
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
-import { printableJson, shellWord } from '@quorate/log/tools/printable-text'
+import { shellWord } from '@quorate/log/tools/printable-text'
 import { entryScript } from '@quorate/protocol/platform/entry-point'
+import { counted } from '@quorate/protocol/platform/message-parts'
 import type { FastifyReply } from 'fastify'
 import { requireGrants, requireUser, requireWritable } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
@@ -15,6 +16,8 @@ import { serve } from '../serve-route.ts'
 import { treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
 import type { Exported, ExportJob, ImportJob } from './subtree-worker.ts'
+
+const warningsLengthMax = 2_048
 
 const statusByCode: Readonly<Record<string, number>> = {
   IMPORT_FILE_INVALID: 400,
@@ -54,7 +57,7 @@ export function registerSubtrees(
     return reply
       .type('application/json; charset=utf-8')
       .header('quorate-node-count', nodeCount)
-      .header('quorate-warnings', printableJson(warnings))
+      .header('quorate-warnings', warningsHeader(warnings))
       .send(Buffer.from(file.buffer, file.byteOffset, file.length))
   })
 
@@ -91,6 +94,24 @@ export function registerSubtrees(
       )
     })
   })
+}
+
+/** JSON in ASCII. A reverse proxy may refuse headers of more than 4 KiB, so the warnings that do not fit are only counted. */
+function warningsHeader(warnings: readonly string[]): string {
+  const texts: string[] = []
+  let length = 0
+  for (const warning of warnings) {
+    const text = JSON.stringify(warning).replace(
+      /[^ -~]/g,
+      (it) => `\\u${it.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    )
+    if (length + text.length > warningsLengthMax) continue
+    texts.push(text)
+    length += text.length
+  }
+  const restCount = warnings.length - texts.length
+  if (restCount > 0) texts.push(`"This list lacks ${counted(restCount, 'more warning')}."`)
+  return `[${texts.join()}]`
 }
 
 function limitsOf(context: AdminContext, isPreview: boolean, command: string) {
