@@ -99,6 +99,14 @@ it('lists the largest subtrees with their ancestors, and counts the others', asy
   )
 })
 
+it('lists every child beside one whose descendants are all larger', async () => {
+  await zk.create('/skewed/big', '', { createParents: true })
+  await Promise.all(Array.from({ length: 90 }, (_, at) => zk.create(`/skewed/big/${at}`, 'large')))
+  await Promise.all(Array.from('abcdefg', (name) => zk.create(`/skewed/${name}`, 'x')))
+  const { subtrees } = await usageOf(stored.connectString, '/skewed', '--sort', 'bytes')
+  assert.deepEqual([subtrees.filter(({ depth }) => depth === 1).length, subtrees.length], [8, 40])
+})
+
 it('skips what the user may not read, and says so', async () => {
   const acl = [{ perms: Perms.all, id: { scheme: 'digest', id: digestId('alice:secret') } }]
   await zk.create('/private', '')

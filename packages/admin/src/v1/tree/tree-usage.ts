@@ -122,11 +122,17 @@ export class UsageScan {
     }
   }
 
+  /** Up to half of the places are reserved for the top's children, which the descendants of one large child would otherwise displace. */
   #trim(): void {
     const { sort, limit } = this.#query
-    this.#largest = this.#largest
-      .toSorted((a, b) => b[sort] - a[sort] || a.depth - b.depth || (a.path < b.path ? -1 : 1))
-      .slice(0, limit)
+    const sorted = this.#largest.toSorted(
+      (a, b) => b[sort] - a[sort] || a.depth - b.depth || (a.path < b.path ? -1 : 1),
+    )
+    const reserved = new Set(
+      sorted.filter(({ depth }) => depth === 1).slice(0, Math.floor(limit / 2)),
+    )
+    let freeCount = limit - reserved.size
+    this.#largest = sorted.filter((it) => reserved.has(it) || freeCount-- > 0)
   }
 
   #mustStop(): boolean {

@@ -101,7 +101,8 @@ function Usage({ usage, measure }: { readonly usage: TreeUsage; readonly measure
   ]
   const shown = rows.length - 1 < top.childCount && (
     <span class="muted">
-      The largest {rows.length - 1} of {formatCount(top.childCount)} children
+      The largest {rows.length - 1} of {formatCount(top.childCount)} children.{' '}
+      <a href={href('tree', { path: top.path })}>Find another</a>
     </span>
   )
   return (
