@@ -48,7 +48,7 @@ export function Shortcuts() {
   }, [])
   if (!isHelpOpen.value) return null
   return (
-    <Dialog title="Keyboard shortcuts" onClose={closeShortcuts}>
+    <Dialog title="Keyboard shortcuts" onClose={closeShortcuts} appliesAtOnce>
       <dl class="shortcuts">
         {shortcuts.map(({ key, description }) => (
           <div key={key}>
