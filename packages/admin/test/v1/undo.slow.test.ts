@@ -63,6 +63,17 @@ for (const [mode, settings] of Object.entries({
     assert.equal(await zk.allChildrenNumber('/app'), 124)
   })
 
+test('the undo of a node whose TTL has ended says that the servers deleted it', async () => {
+  const settings = { 'znode.container.checkIntervalMs': 20, extendedTypesEnabled: true }
+  await using server = await startAdminServer(settings)
+  const zk = await server.client()
+  const path = await zk.create('/lease', 'value', { ttl: 1 })
+  await until(async () => (await zk.exists(path)) === null)
+  const { zxid, timeMs } = (await zk.history(path)).entries[0]
+  const target = { toZxid: `0x${(zxid - 1).toString(16)}`, toTime: timeMs - 1 }
+  assert.match((await send(urlOf(server, { path, target }))).text, /servers deleted .* TTL/)
+})
+
 test('ACLs decide who sees a delete, its session and its preview', async () => {
   await using server = await startAdminServer()
   const zk = await server.client()

@@ -16,6 +16,12 @@ export function navigate(page: string, query?: Query, { replace = false } = {}):
   readAddress()
 }
 
+/** Changes some parameters of the current page. An undefined value removes one. */
+export function changeQuery(changes: Query, options?: { readonly replace: boolean }): void {
+  const { page, query } = route.peek()
+  navigate(page, { ...Object.fromEntries(query), ...changes }, options)
+}
+
 function readAddress(): void {
   route.value = parseRoute(location.hash)
 }

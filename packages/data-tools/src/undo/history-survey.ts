@@ -205,6 +205,11 @@ function checkPoint(
   )
   if (toTimeMs !== undefined && toTimeMs < beginMs) throw gapError(beginMs, toTimeMs)
   if (toZxid === undefined) return
+  if (groups.some((it) => it.isCleanupPinned))
+    throw notCovered(
+      `The servers deleted a node at or below ${root} themselves, because it was an empty container or its TTL had ended`,
+      "Restore its value from the node's history",
+    )
   if (toTimeMs !== undefined)
     throw notCovered(
       `No delete by a client in ${root} directly follows that zxid and that time`,

@@ -1,4 +1,4 @@
-/** Previews the undo of a large delete, runs it, and shows the outcome. */
+/** Previews the undo of a delete, runs it, and shows the outcome. */
 import type { LargeDelete } from '@quorate/admin/v1/contract/timeline'
 import type { Undo } from '@quorate/admin/v1/contract/undo'
 import { useState } from 'preact/hooks'
@@ -17,10 +17,17 @@ import { formatBytes, formatDateTime, formatPlural } from '../../format/format.t
 const timeoutMs = 3_600_000
 
 export function UndoDialog({
-  path,
-  target,
   onClose,
+  ...deleted
 }: LargeDelete & { readonly onClose: () => void }) {
+  return (
+    <Dialog title="Undo this delete?" onClose={onClose}>
+      <UndoSteps {...deleted} />
+    </Dialog>
+  )
+}
+
+export function UndoSteps({ path, target }: Pick<LargeDelete, 'path' | 'target'>) {
   const preview = useResource('GET /v1/undo', { query: { path, ...target }, timeoutMs })
   const [outcome, setOutcome] = useState<Undo>()
   const write = useWrite(() => {})
@@ -31,25 +38,26 @@ export function UndoDialog({
     setOutcome(await request('POST /v1/undo', { query, timeoutMs }))
   }
   return (
-    <Dialog title="Undo this delete?" onClose={onClose}>
-      <div class="stack">
-        <code>
-          <UserText text={path} isPath />
-        </code>
-        <Loaded resource={{ ...preview, data: outcome ?? preview.data }}>
-          {(undo) => <Report {...undo} isDone={undo === outcome} />}
-        </Loaded>
-        {write.isBusy && <Notice>The undo continues even if you close this page.</Notice>}
-        <WriteError title="The undo failed" error={write.error} />
-        {plan !== undefined && plan.restored.count > 0 && (
-          <div class="dialog-actions">
-            <Button variant="primary" aria-busy={write.isBusy} onClick={() => write.run(apply)}>
-              {partial ? 'Restore the rest' : 'Restore'}
-            </Button>
-          </div>
-        )}
-      </div>
-    </Dialog>
+    <div class="stack">
+      <code>
+        <UserText text={path} isPath />
+      </code>
+      <Loaded resource={{ ...preview, data: outcome ?? preview.data }}>
+        {(undo) => <Report {...undo} isDone={undo === outcome} />}
+      </Loaded>
+      {isReadOnly.value && (
+        <Notice>This server's console is read-only, so it cannot restore them.</Notice>
+      )}
+      {write.isBusy && <Notice>The undo continues even if you close this page.</Notice>}
+      <WriteError title="The undo failed" error={write.error} />
+      {plan !== undefined && plan.restored.count > 0 && (
+        <div class="dialog-actions">
+          <Button variant="primary" aria-busy={write.isBusy} onClick={() => write.run(apply)}>
+            {partial ? 'Restore the rest' : 'Restore'}
+          </Button>
+        </div>
+      )}
+    </div>
   )
 }
 
@@ -68,6 +76,10 @@ function Report(undo: Undo & { readonly isDone: boolean }) {
         {undo.isDone ? 'Restored' : 'This restores'} {formatPlural(undo.restored.count, 'node')}.
         Newer data is kept.
       </Notice>
+      <PreviewedNodes
+        title={undo.isDone ? 'Nodes that are back' : 'Nodes that come back'}
+        {...undo.restored}
+      />
       <PreviewedNodes title="Collisions and other conflicts" {...undo.conflicts} />
       <PreviewedNodes
         title="Ephemeral nodes whose owners must register again"

@@ -1,7 +1,9 @@
 /** Searches names and values, or goes to a path. The address holds the search, so that it can be shared. */
+import type { ApiError } from '@quorate/admin/v1/client/api-error'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { request } from '../../api/request.ts'
 import { useResource } from '../../api/use-resource.ts'
-import { href, navigate } from '../../app/router.ts'
+import { href, navigate, route } from '../../app/router.ts'
 import { Button } from '../../components/button.tsx'
 import { ScanNote } from '../../components/scan-note.tsx'
 import { Segmented } from '../../components/segmented.tsx'
@@ -9,6 +11,9 @@ import { Empty, Loaded } from '../../components/states.tsx'
 import { UserText } from '../../components/user-text.tsx'
 import { formatPlural } from '../../format/format.ts'
 import { isBelow } from './paths.ts'
+
+/** The server refuses to search for more. */
+const textLengthMax = 256
 
 export interface SearchProps {
   readonly selected: string
@@ -28,11 +33,12 @@ export function SearchBox({ selected, text }: SearchProps) {
     navigate('tree', { path: selected })
     input.current?.focus()
   }
+  const isPath = typed.startsWith('/')
+  const search = (): void => navigate('tree', { path: selected, search: typed || undefined })
   const submit = (event: Event): void => {
     event.preventDefault()
-    if (!typed.startsWith('/'))
-      return navigate('tree', { path: selected, search: typed || undefined })
-    navigate('tree', { path: typed.replace(/(?<=.)\/$/, '') })
+    if (!isPath) return search()
+    void goTo(typed, selected)
     return setTyped('')
   }
   return (
@@ -48,10 +54,29 @@ export function SearchBox({ selected, text }: SearchProps) {
         onInput={(event) => setTyped(event.currentTarget.value)}
         onKeyDown={(event) => event.key === 'Escape' && clear()}
       />
-      <Button type="submit" icon="search" label="Search" />
+      {isPath && (
+        <Button type="submit" label="Go to this path">
+          Go
+        </Button>
+      )}
+      <Button icon="search" label="Search" onClick={search} />
       {text !== '' && <Button icon="close" label="Back to the tree" onClick={clear} />}
     </form>
   )
+}
+
+/** Opens the path. If no node has it, the text may be a value, such as the name of a file, so it is also searched for. */
+async function goTo(text: string, selected: string): Promise<void> {
+  const path = text.replace(/(?<=.)\/$/, '')
+  navigate('tree', { path })
+  const opened = route.peek()
+  const status = await request('GET /v1/acl', { query: { path } }).then(
+    () => 200,
+    (error: ApiError) => error.status,
+  )
+  if (route.peek() !== opened || text.length > textLengthMax) return
+  if (status === 404) navigate('tree', { path, search: text }, { replace: true })
+  if (status === 400) navigate('tree', { path: selected, search: text }, { replace: true })
 }
 
 export function SearchResults({ selected, text, under, top }: SearchProps) {

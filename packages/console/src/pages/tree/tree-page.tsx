@@ -9,6 +9,7 @@ import { isReadOnly } from '../../api/identity.ts'
 import { navigate, route } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'
 import { Page } from '../../components/page.tsx'
+import { childViewOf } from './child-view.ts'
 import { NodePanel } from './node/node-panel.tsx'
 import { useNode } from './node/use-node.ts'
 import { liveNodes } from './outline/live-nodes.ts'
@@ -25,7 +26,10 @@ effect(() => {
 })
 
 function select(path: string): void {
-  navigate('tree', { path, tab: route.peek().query.get('tab') ?? undefined })
+  const { query } = route.peek()
+  // A click on the selected node opens or closes it, which must not reset its filter.
+  const view = query.get('path') === path && !query.has('search') && Object.fromEntries(query)
+  navigate('tree', view || { path, tab: query.get('tab') ?? undefined })
 }
 
 function onChanged(parent: string, next: string): void {
@@ -49,6 +53,8 @@ export function TreePage() {
   const isValid = node.error?.status !== 400
   const isSearching = search.text !== ''
   useEffect(() => outline.refresh(), [generation.value, ownSubtrees.value.join()])
+  const view = childViewOf(query)
+  useEffect(() => outline.arrange(selected, view), [selected, view.filter, view.order])
   useEffect(() => outline.reveal(selected), [selected, isSearching])
   const isLive = liveNodes.value !== undefined
   const status = (

@@ -2,6 +2,7 @@
 import type { TreeNode } from '@quorate/admin/v1/contract/nodes'
 import { useState } from 'preact/hooks'
 import { request } from '../../../api/request.ts'
+import { navigate } from '../../../app/router.ts'
 import { Button } from '../../../components/button.tsx'
 import { Dialog } from '../../../components/dialog.tsx'
 import { Field } from '../../../components/field.tsx'
@@ -26,6 +27,7 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
   const [typed, setTyped] = useState('')
   const write = useWrite(reload)
   const recursive = descendantCount > 0
+  const isEphemeral = stat.ephemeralOwner !== null
   const isTooLarge = descendantCount > descendantsMax
   const canDelete = !isTooLarge && (!recursive || typed.trim() === 'delete')
   const remove = (event: Event): void => {
@@ -35,7 +37,9 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
       const { version, czxid } = stat
       const query = { path, version, czxid, recursive, descendantsMax: descendantCount }
       const { deletedCount } = await request('DELETE /v1/node', { query })
-      toast(`Deleted ${formatPlural(deletedCount, 'node')}`)
+      const undo = { label: 'Undo', run: () => navigate('tree', { path, undo: czxid }) }
+      if (isEphemeral) toast('Deleted an ephemeral node. Only its client can create it again.')
+      else toast(`Deleted ${formatPlural(deletedCount, 'node')}`, undo)
       onClose()
       onDeleted()
     })
@@ -49,9 +53,9 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
             <UserText text={path} />
           </code>
           {recursive && <strong> and {formatPlural(descendantCount, 'descendant')}</strong>}. While
-          the history lasts, <code>quorate undo</code> can bring back nodes that are not ephemeral.
+          the history lasts, an undo can bring back nodes that are not ephemeral.
         </p>
-        {stat.ephemeralOwner !== null && (
+        {isEphemeral && (
           <Notice tone="warning">
             This node belongs to a live session, which may hold a lock with it.
           </Notice>

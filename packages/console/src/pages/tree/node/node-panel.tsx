@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { isReadOnly } from '../../../api/identity.ts'
 import { request } from '../../../api/request.ts'
 import { type Resource, useResource } from '../../../api/use-resource.ts'
-import { href, navigate, route } from '../../../app/router.ts'
+import { changeQuery, href, route } from '../../../app/router.ts'
 import { Button } from '../../../components/button.tsx'
 import { Card } from '../../../components/card.tsx'
 import { Facts } from '../../../components/facts.tsx'
@@ -22,6 +22,7 @@ import { ChildrenCard } from './children-card.tsx'
 import { CreateDialog } from './create-dialog.tsx'
 import { DeleteDialog } from './delete-dialog.tsx'
 import { JobsCard } from './jobs-card.tsx'
+import { UndoDeleteDialog } from './undo-delete.tsx'
 
 export interface NodePanelProps {
   readonly path: string
@@ -35,12 +36,19 @@ const tabs = [
   { value: 'history', label: 'History' },
 ] as const
 
+function showTab(tab: string): void {
+  changeQuery({ tab: tab === 'history' ? tab : undefined })
+}
+
 export function NodePanel(props: NodePanelProps) {
   const { path, resource } = props
   const { query } = route.value
   const tab = query.get('tab') === 'history' ? 'history' : 'details'
-  const showTab = (next: string): void =>
-    navigate('tree', { ...Object.fromEntries(query), tab: next === 'history' ? next : undefined })
+  const undo = query.get('undo')
+  const closeUndo = (): void => {
+    changeQuery({ undo: undefined }, { replace: true })
+    resource.reload()
+  }
   return (
     <section class="stack" aria-label="Selected node">
       <div class="node-head">
@@ -72,6 +80,14 @@ export function NodePanel(props: NodePanelProps) {
           <HistoryTab path={path} node={resource} />
         )}
       </Tabs>
+      {undo !== null && (
+        <UndoDeleteDialog
+          key={undo}
+          path={path}
+          czxid={undo === 'last' ? undefined : undo}
+          onClose={closeUndo}
+        />
+      )}
     </section>
   )
 }
@@ -92,10 +108,7 @@ function Details({ path, resource }: NodePanelProps) {
       {node === undefined && (
         <Card>
           {error?.code === 'NO_NODE' ? (
-            <Empty icon="search" title="This node does not exist">
-              It appears here as soon as a client creates it. If it was deleted, see{' '}
-              <a href={href('tree', { path, tab: 'history' })}>its earlier values</a>.
-            </Empty>
+            <MissingNode path={path} />
           ) : error ? (
             <ErrorState error={error} onRetry={reload} />
           ) : (
@@ -110,6 +123,27 @@ function Details({ path, resource }: NodePanelProps) {
       {node && <StatCard stat={node.stat} />}
       <AclCard current={node ?? aclOnly.data} reload={reload} />
     </>
+  )
+}
+
+function MissingNode({ path }: { readonly path: string }) {
+  const parent = useResource('GET /v1/acl', { query: { path: parentOf(path) } })
+  return (
+    <Empty icon="search" title="This node does not exist">
+      <p>
+        It appears here as soon as a client creates it. If it was deleted, you can undo that, or see{' '}
+        <a href={href('tree', { path, tab: 'history' })}>its earlier values</a>.
+      </p>
+      {parent.error?.code === 'NO_NODE' && (
+        <p>
+          Its parent does not exist either. If both were deleted, an undo of{' '}
+          <PathLink path={parentOf(path)} /> also brings back the siblings.
+        </p>
+      )}
+      <Button onClick={() => changeQuery({ undo: 'last' }, { replace: true })}>
+        Undo the delete
+      </Button>
+    </Empty>
   )
 }
 

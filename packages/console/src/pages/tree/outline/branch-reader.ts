@@ -2,6 +2,7 @@
 import type { ChildrenPage, ChildrenQuery } from '@quorate/admin/v1/contract/nodes'
 import { namesTowardsGrants } from '../../../api/grants.ts'
 import { request } from '../../../api/request.ts'
+import { allChildren } from '../child-view.ts'
 import { type Branch, pageSize } from './rows.ts'
 
 const pagesMax = 8
@@ -9,9 +10,9 @@ const pagesMax = 8
 type Listing = Pick<ChildrenPage, 'children' | 'offset' | 'total' | 'isStale'> &
   Partial<ChildrenPage>
 
-export function newBranch(path: string): Branch {
+export function newBranch(path: string, view = allChildren): Branch {
   const unknown = { total: undefined, pzxid: undefined, problem: undefined }
-  return { path, revision: 0, ...unknown, pages: new Map(), positions: new Map() }
+  return { path, view, revision: 0, ...unknown, pages: new Map(), positions: new Map() }
 }
 
 export function forgetChildren(branch: Branch, problem: string | undefined): void {
@@ -23,8 +24,8 @@ export function forgetChildren(branch: Branch, problem: string | undefined): voi
 
 /** @returns whether the server answered from an outdated list */
 export async function readPage(branch: Branch, page: number): Promise<boolean> {
-  const { path, revision, pages } = branch
-  const query = { path, offset: page * pageSize, limit: pageSize }
+  const { path, view, revision, pages } = branch
+  const query = { path, ...view, offset: page * pageSize, limit: pageSize }
   const { children, total, stat, isStale } = await list(query)
   branch.total = total
   branch.pzxid = stat?.pzxid
@@ -50,17 +51,28 @@ export async function locate(branch: Branch, name: string): Promise<void> {
     branch.positions.set(name, { revision, position: found === -1 ? -1 : page * pageSize + found })
     return
   }
-  const { offset, children } = await firstFrom(branch.path, name)
+  const { path, view } = branch
+  // No name contains U+0001, so none lies between the name and `after`.
+  const after = view.order === 'asc' ? justBefore(name) : `${name}\u0001`
+  const { offset, children } = await list({ path, ...view, after, limit: 1 })
   branch.positions.set(name, { revision, position: children[0]?.name === name ? offset : -1 })
 }
 
-/** The first child whose name does not sort before the text. */
-export function firstFrom(path: string, text: string): Promise<Listing> {
-  // No name contains U+FFFF, so none lies between `after` and the text.
+/** The name of the first listed child that starts with the prefix. */
+export async function firstWithPrefix(
+  { path, view }: Branch,
+  prefix: string,
+): Promise<string | undefined> {
+  const after = view.order === 'asc' ? justBefore(prefix) : `${prefix}\uffff`
+  const name = (await list({ path, ...view, after, limit: 1 })).children[0]?.name
+  return name?.startsWith(prefix) === true ? name : undefined
+}
+
+/** No name contains U+FFFF, so none lies between the result and the text. */
+function justBefore(text: string): string {
   const previous = String.fromCharCode(text.charCodeAt(text.length - 1) - 1)
   const before = `${text.slice(0, -1)}${previous}\uffff`
-  const after = before.isWellFormed() ? before : text
-  return list({ path, after, limit: 1 })
+  return before.isWellFormed() ? before : text
 }
 
 /** The user may not list a node above its subtrees, so that node shows only the way to them. */

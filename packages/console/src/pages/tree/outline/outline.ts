@@ -2,8 +2,9 @@
 import { signal } from '@preact/signals'
 import { ApiError } from '@quorate/admin/v1/client/api-error'
 import type { NodeState } from '@quorate/admin/v1/contract/nodes'
+import { allChildren, type ChildView, isSameView } from '../child-view.ts'
 import { ancestorsOf, childPath, isBelow, nameOf, parentOf } from '../paths.ts'
-import { firstFrom, forgetChildren, locate, newBranch, readPage } from './branch-reader.ts'
+import { firstWithPrefix, forgetChildren, locate, newBranch, readPage } from './branch-reader.ts'
 import { type Branch, pageSize, type Row, Rows } from './rows.ts'
 
 /** Changes of one node within this time cause one read. */
@@ -15,6 +16,8 @@ export class Outline {
   readonly #branches = new Map([['/', newBranch('/')]])
   readonly #scheduled = new Set<Branch>()
   #window = { first: 0, end: 0 }
+  /** The one node whose children may be filtered or reversed. */
+  #arranged = { path: '/', view: allChildren }
   #isReading = false
   #isCursorFollowed = false
 
@@ -48,7 +51,7 @@ export class Outline {
       this.#close(path)
       const cursor = this.cursor.peek()
       if (typeof cursor === 'number' || isBelow(cursor, path)) this.cursor.value = path
-    } else this.#branches.set(path, newBranch(path))
+    } else this.#open(path)
     this.#update()
   }
 
@@ -62,8 +65,7 @@ export class Outline {
 
   /** Opens the ancestors of a node, and scrolls to it as soon as its position is known. */
   reveal(path: string): void {
-    for (const ancestor of ancestorsOf(path))
-      if (!this.isOpen(ancestor)) this.#branches.set(ancestor, newBranch(ancestor))
+    for (const ancestor of ancestorsOf(path)) if (!this.isOpen(ancestor)) this.#open(ancestor)
     this.cursor.value = path
     this.#isCursorFollowed = true
     this.#update()
@@ -71,8 +73,27 @@ export class Outline {
 
   /** Moves the cursor to the first child whose name starts with the prefix, also on a page that is not loaded. */
   async seek(parent: string, prefix: string, isWanted: () => boolean): Promise<void> {
-    const name = (await firstFrom(parent, prefix).catch(() => undefined))?.children[0]?.name
-    if (isWanted() && name?.startsWith(prefix) === true) this.reveal(childPath(parent, name))
+    const branch = this.#branches.get(parent)
+    const name = branch && (await firstWithPrefix(branch, prefix).catch(() => undefined))
+    if (isWanted() && name !== undefined) this.reveal(childPath(parent, name))
+  }
+
+  /** Filters and orders the children of the selected node. They stay so while the user visits the matching ones. */
+  arrange(selected: string, view: ChildView): void {
+    const { path, view: previous } = this.#arranged
+    const child = [...ancestorsOf(selected), selected].find(
+      (it) => it !== '/' && parentOf(it) === path,
+    )
+    const isMatch = child && nameOf(child).toLowerCase().includes(previous.filter.toLowerCase())
+    if (isMatch && isSameView(view, allChildren)) return
+    this.#arranged = { path: selected, view }
+    for (const branch of this.#branches.values())
+      if (!isSameView(branch.view, this.viewOf(branch.path))) this.#open(branch.path)
+    this.#update()
+  }
+
+  viewOf(path: string): ChildView {
+    return path === this.#arranged.path ? this.#arranged.view : allChildren
   }
 
   /** Reads the children of a node again, or those of all open nodes. */
@@ -106,6 +127,10 @@ export class Outline {
       this.#scheduled.delete(branch)
       this.refresh(branch.path)
     }, delayMs)
+  }
+
+  #open(path: string): void {
+    this.#branches.set(path, newBranch(path, this.viewOf(path)))
   }
 
   #close(path: string): void {

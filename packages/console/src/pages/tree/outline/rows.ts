@@ -1,5 +1,6 @@
 /** Maps the open nodes to numbered rows. The cost depends on the number of open nodes, not on the number of their children. */
 import type { Child } from '@quorate/admin/v1/contract/nodes'
+import type { ChildView } from '../child-view.ts'
 import { childPath, nameOf, parentOf } from '../paths.ts'
 
 export const pageSize = 100
@@ -7,6 +8,7 @@ export const pageSize = 100
 /** The known part of an open node's children. An entry from an earlier revision is shown until it has been read again. */
 export interface Branch {
   readonly path: string
+  readonly view: ChildView
   revision: number
   /** Undefined until the first page arrives. */
   total: number | undefined

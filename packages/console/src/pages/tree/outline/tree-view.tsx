@@ -99,8 +99,10 @@ function TreeRow({ outline, selected, onSelect, row, top, isCursor }: TreeRowPro
   }
   const { state, stat } = liveNodes.value?.get(path) ?? child ?? {}
   const canOpen = isExpandable(row)
+  const isFiltered = outline.viewOf(path).filter !== ''
   const notes = [
     canOpen && stat && formatPlural(stat.numChildren, 'child node'),
+    isFiltered && 'filtered',
     stat?.ephemeralOwner && 'ephemeral',
     state === 'denied' && 'access denied',
     drafts.value.has(path) && 'unsaved draft',
@@ -134,6 +136,7 @@ function TreeRow({ outline, selected, onSelect, row, top, isCursor }: TreeRowPro
       {canOpen && stat && (
         <span class="tree-count" aria-hidden="true">
           {formatCount(stat.numChildren)}
+          {isFiltered && ', filtered'}
         </span>
       )}
     </div>
