@@ -30,6 +30,18 @@ const timeoutMs = 30_000
 /** Chromium logs these for every error status and refused connection, which tests provoke on purpose. */
 const failedRequest =
   /^Failed to load resource: (?:the server responded .* (?:40[0139]|404|41\d|429|503)|net::ERR_(?:CONNECTION|EMPTY|INCOMPLETE))/
+/** A flag, a query parameter or a client option. Keys of zoo.cfg are allowed, and some of them have the same forms. */
+const optionName = String.raw`(?:^|[\s(])--?[a-z]|[?&]\w+=|\b(?:querystring|body|params)/|\b(?:option|parameter|cursor)\b|\b(?:addAuth|getAcl|whoAmI|createParents|dryRun|endSessions|skipUnreadable|to(?:Zxid|Time)|\w+(?:Bytes|s|ing)Max)\b`
+/** Reports each error or notice that names one, other than in a complete command. A message may be visible only briefly. */
+const messageWatch = String.raw`new MutationObserver(() => {
+  for (const it of document.querySelectorAll('[role=alert], .notice, .toast, .state, .sign-in-page p')) {
+    const copy = it.cloneNode(true)
+    for (const code of copy.querySelectorAll('code'))
+      if (code.textContent.startsWith('quorate ')) code.remove()
+    const text = copy.textContent.replace(/"quorate [^"]+"|: quorate .*/g, '')
+    if (/${optionName}/.test(text)) console.error('This message names an option: ' + it.textContent)
+  }
+}).observe(document, { subtree: true, childList: true, characterData: true })`
 const axeSource = readFileSync(
   createRequire(import.meta.url).resolve('axe-core/axe.min.js'),
   'utf8',
@@ -66,6 +78,7 @@ export class ConsoleBrowser {
       viewport: { width, height },
     })
     page.setDefaultTimeout(timeoutMs)
+    await page.addInitScript(messageWatch)
     // Chromium reports violations of the content security policy as console errors.
     page.on('console', (message) => {
       if (message.type() === 'error' && !failedRequest.test(message.text()))
@@ -83,7 +96,7 @@ export class ConsoleBrowser {
     return page
   }
 
-  /** Fails on console errors, policy violations, uncaught errors and outside requests since the last call. */
+  /** Fails on console errors, policy violations, uncaught errors, outside requests and messages that name an option since the last call. */
   assertNoProblems(allowed?: RegExp): void {
     const problems = this.#problems.splice(0).filter((problem) => allowed?.test(problem) !== true)
     assert.deepEqual(problems, [])

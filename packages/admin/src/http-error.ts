@@ -37,6 +37,8 @@ export type HttpErrorCode =
 export interface HttpErrorOptions {
   /** Further fields of the response body. */
   readonly details?: Readonly<Record<string, unknown>>
+  /** Replaces the message for the console, whose users cannot pass a flag, a parameter or a client option. */
+  readonly consoleMessage?: string | undefined
   readonly retryAfterSeconds?: number
   readonly cause?: unknown
 }
@@ -46,6 +48,7 @@ export class HttpError extends CodedError<string> {
   override readonly name = 'HttpError'
   readonly status: number
   readonly body: Readonly<Record<string, unknown>>
+  readonly consoleMessage: string
   readonly headers: Readonly<Record<string, string>>
 
   constructor(
@@ -55,9 +58,10 @@ export class HttpError extends CodedError<string> {
     options: HttpErrorOptions = {},
   ) {
     super(code, message, options)
-    const { details, retryAfterSeconds } = options
+    const { details, retryAfterSeconds, consoleMessage = message } = options
     this.status = status
     this.body = { code, message, ...details }
+    this.consoleMessage = consoleMessage
     this.headers =
       retryAfterSeconds === undefined ? {} : { 'retry-after': String(retryAfterSeconds) }
   }

@@ -10,7 +10,7 @@ import type { Authenticator } from './authenticator.ts'
 import { mayBeForgedGet } from './browser-guards.ts'
 import type { Credentials } from './credentials.ts'
 import { isGranted, needsGrants } from './grants.ts'
-import { administratorAdvice } from './login-advice.ts'
+import { loginRefusal, signInAdvice } from './login-advice.ts'
 
 export type { Credentials } from './credentials.ts'
 
@@ -56,12 +56,13 @@ export function requireUser(request: FastifyRequest): Credentials {
     const advice = schemes.every((scheme) => scheme === 'sasl')
       ? 'HTTP does not offer it, so log in as an administrator.'
       : 'Log in first.'
-    const message = `This server requires authentication with ${schemes.join(' or ')}. ${advice} ${administratorAdvice(context)}`
-    throw new HttpError(401, 'AUTHENTICATION_REQUIRED', message)
+    const message = `This server requires authentication with ${schemes.join(' or ')}. ${advice}`
+    throw loginRefusal(context, 'AUTHENTICATION_REQUIRED', message)
   }
   if (credentials.certificateName === undefined && requiresCertificate(config)) {
-    const message = `This server admits only clients with a certificate. Present one over HTTPS, or log in as an administrator. "quorate certificates --browser NAME" makes one for a browser. ${administratorAdvice(context)}`
-    throw new HttpError(401, 'AUTHENTICATION_REQUIRED', message)
+    const message =
+      'This server admits only clients with a certificate. Present one over HTTPS, or log in as an administrator. "quorate certificates --browser NAME" makes one for a browser.'
+    throw loginRefusal(context, 'AUTHENTICATION_REQUIRED', message)
   }
   return credentials
 }
@@ -78,15 +79,16 @@ function requireLoginIfExposed(
   if (!context.isExposed) return
   const { identities, digest } = credentialsOf(request)
   if (hasVerifiedLogin(identities)) return
-  const advice = administratorAdvice(context)
   if (digest === undefined) {
-    const message = `This admin server listens beyond loopback, so it needs a login as the administrator, as a stored user or with a client certificate. ${advice}`
-    throw new HttpError(401, 'AUTHENTICATION_REQUIRED', message)
+    const message =
+      'This admin server listens beyond loopback, so it needs a login as the administrator, as a stored user or with a client certificate.'
+    throw loginRefusal(context, 'AUTHENTICATION_REQUIRED', message)
   }
   // A server that is still loading does not know the stored users.
   context.requireParts()
-  const message = `The password is wrong, or the user is neither the administrator nor a stored user. ${advice}`
-  throw new HttpError(401, 'AUTHENTICATION_FAILED', message)
+  const message =
+    'The password is wrong, or the user is neither the administrator nor a stored user.'
+  throw loginRefusal(context, 'AUTHENTICATION_FAILED', message)
 }
 
 /** Requires that the user's login is still valid, and that grants let it read these nodes. */
@@ -109,8 +111,10 @@ export function maySeePast(request: FastifyRequest): boolean {
 /** See {@link maySeePast}. @param what the subject of the refusal's sentence */
 export function requirePastAccess(request: FastifyRequest, what: string): void {
   if (maySeePast(request)) return
-  const message = `${what} needs a verified login. ${loginAdvice}`
-  throw new HttpError(401, 'AUTHENTICATION_REQUIRED', message)
+  const problem = `${what} needs a verified login.`
+  throw new HttpError(401, 'AUTHENTICATION_REQUIRED', `${problem} ${loginAdvice}`, {
+    consoleMessage: `${problem} ${signInAdvice}`,
+  })
 }
 
 /** Whether the four-letter word would show the user something about nodes for which it has no grant. */
@@ -164,9 +168,9 @@ function requiresCertificate({ clientTls }: ServerConfig): boolean {
 
 function notAdministrator(request: FastifyRequest, alternative = ''): HttpError {
   const { context } = request.server.authenticator
-  const message = `This request needs an administrator. ${administratorAdvice(context)}${alternative}`
+  const message = `This request needs an administrator.${alternative}`
   const { digest, certificateName } = authenticate(request)
-  return (digest ?? certificateName ?? request.headers.authorization) === undefined
-    ? new HttpError(401, 'AUTHENTICATION_REQUIRED', message)
-    : new HttpError(403, 'ADMINISTRATOR_REQUIRED', message)
+  const isAnonymous = (digest ?? certificateName ?? request.headers.authorization) === undefined
+  const code = isAnonymous ? 'AUTHENTICATION_REQUIRED' : 'ADMINISTRATOR_REQUIRED'
+  return loginRefusal(context, code, message)
 }

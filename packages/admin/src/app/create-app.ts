@@ -84,7 +84,10 @@ async function buildApp(
   modules: readonly RouteModule[],
 ): Promise<FastifyInstance> {
   const sendError = (cause: unknown, reply: FastifyReply): void => {
-    const { status, headers, body } = httpErrorOf(cause, reply, context)
+    const error = httpErrorOf(cause, reply, context)
+    const { status, headers, consoleMessage } = error
+    const isConsole = reply.request.headers['x-requested-with'] === 'quorate-console'
+    const body = isConsole ? { ...error.body, message: consoleMessage } : error.body
     // The text bypasses the response schemas of the route.
     void reply.code(status).headers(headers).type('application/json').send(JSON.stringify(body))
   }
@@ -132,11 +135,15 @@ async function buildApp(
 
 function httpErrorOf(cause: unknown, reply: FastifyReply, { log }: AdminContext): HttpError {
   if (cause instanceof HttpError) return cause
-  const { statusCode = 500, message } = cause as FastifyError
+  const { statusCode = 500, message, validation } = cause as FastifyError
   if (statusCode >= 500) return internalError(cause, log)
   const text =
     statusCode === 413
       ? `The request body exceeds ${reply.request.routeOptions.bodyLimit} bytes.`
       : message.slice(0, messageLengthMax)
-  return new HttpError(statusCode, codesByStatus[statusCode] ?? 'INVALID_REQUEST', text)
+  // The text of a failed validation names the parameter.
+  const problem = validation?.[0]?.message
+  return new HttpError(statusCode, codesByStatus[statusCode] ?? 'INVALID_REQUEST', text, {
+    consoleMessage: problem && `Check what you entered: ${problem}.`,
+  })
 }

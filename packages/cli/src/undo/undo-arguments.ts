@@ -18,6 +18,7 @@ import { givenWords } from './undo-words.ts'
 export interface UndoArguments extends SessionArguments, WriteLimits, UndoTarget {
   readonly root: string
   readonly partial: boolean
+  readonly counterAdvice: string
   readonly isFromFile: boolean
   readonly isInBucket: boolean
   readonly from: string | undefined
@@ -88,6 +89,7 @@ and concurrent changes are left alone. Without --yes, it only shows what it woul
     return {
       ...session,
       ...writeLimitsOf(values),
+      counterAdvice: ', and on Apache ZooKeeper a higher --sequence-steps',
       root: path,
       toTimeMs,
       toZxid,

@@ -38,6 +38,7 @@ function transportOf(options: RequestOptions = {}, timeout?: AbortSignal): Trans
   return {
     name: 'the server',
     send({ method, path, body }) {
+      // With this header, the server words its errors without flags, parameters and options.
       const headers = new Headers({ 'x-requested-with': 'quorate-console' })
       const credentials = options.authorization ?? authorization.peek()
       if (credentials !== undefined) headers.set('authorization', credentials)

@@ -4,6 +4,7 @@ import { Perms, ZooKeeperError } from '@quorate/client'
 import { hex } from '@quorate/client/node/json-fields'
 import { unless } from '@quorate/client/zookeeper-error'
 import { hiddenSession } from '@quorate/protocol/client/subtree-records'
+import { shellWord } from '@quorate/log/tools/printable-text'
 import { parentOf } from '@quorate/protocol/client/path-relations'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
 import {
@@ -169,13 +170,14 @@ function setLostAside({ past, live }: States, scope: Scope, { partial }: Options
 function lossError({ lost, forgotten }: Losses): UndoError {
   const forgottenPaths = new Set(forgotten)
   const expired = lost.filter((path) => !forgottenPaths.has(path))
-  const sentences = [
+  const remedies = [
     forgotten.length > 0 && forgottenAdvice(forgotten),
     expired.length > 0 &&
       `No server that was asked has the value of ${counted(expired.length, 'node')}, such as ${expired[0]}. To use a backup, pass --from.`,
-    'Nothing was changed. To put back the rest, pass --partial.',
+    'To put back the rest, pass --partial.',
   ]
-  return new UndoError('UNDO_NOT_COVERED', sentences.filter(Boolean).join(' '))
+  const problem = `The history lacks ${counted(lost.length, 'value')}. Nothing was changed.`
+  return new UndoError('UNDO_NOT_COVERED', problem, { remedy: remedies.filter(Boolean).join(' ') })
 }
 
 /** What stays damaged before the history or above the subtree. */
@@ -183,8 +185,7 @@ async function outerConflicts(
   { zk, scope: { top } }: HistorySource,
   { point, isCutOff }: Survey,
 ): Promise<Findings['conflicts']> {
-  const cutOff =
-    'its delete seems to begin before the history. Use --to-time with --from BACKUP_DIR'
+  const cutOff = `its delete seems to begin before the history. To use backups, run "quorate undo ${shellWord(top)} --to-time TIME --from BACKUP_DIR"`
   if (isCutOff) return [{ path: top, reason: cutOff }]
   const path = parentOf(top)
   const now = await unless(zk.getAcl(path), 'NoAuth', 'NoNode')
@@ -299,7 +300,8 @@ async function write(
     await new UndoWriter(zk, options, (count) => progressed((done += count))).run(steps)
   } catch (cause) {
     if (!(cause instanceof ZooKeeperError)) throw cause
-    const message = `The undo stopped after ${counted(done, 'node')}: ${reasonOf(cause)}. Repeat the command, with --jute-maxbuffer if the servers have a lower limit than ${options.requestBytesMax}.`
-    throw new UndoError('UNDO_INCOMPLETE', message, { cause })
+    const message = `The undo stopped after ${counted(done, 'node')}: ${reasonOf(cause)}.`
+    const remedy = `Repeat the command, with --jute-maxbuffer if the servers have a lower limit than ${options.requestBytesMax}.`
+    throw new UndoError('UNDO_INCOMPLETE', message, { cause, remedy })
   }
 }

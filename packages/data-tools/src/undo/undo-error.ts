@@ -18,6 +18,18 @@ export type UndoErrorCode =
 
 export class UndoError extends CodedError<UndoErrorCode> {
   override readonly name = 'UndoError'
+  /** The message without the remedy. */
+  readonly problem: string
+
+  /** @param options `remedy` ends the message. Advice that names a flag belongs there, so that the console can leave it out. */
+  constructor(
+    code: UndoErrorCode,
+    problem: string,
+    options: ErrorOptions & { readonly remedy?: string } = {},
+  ) {
+    super(code, options.remedy === undefined ? problem : `${problem} ${options.remedy}`, options)
+    this.problem = problem
+  }
 }
 
 export function ambiguous(): UndoError {
@@ -31,8 +43,8 @@ export function denied(what: string): UndoError {
 }
 
 export function historyDenied(path: string): UndoError {
-  const message = `You may not read the history of ${path}. An undo needs a verified login, and a grant if the ensemble enforces grants. Nothing was changed. ${loginAdvice}`
-  return new UndoError('UNDO_DENIED', message)
+  const message = `You may not read the history of ${path}. An undo needs a verified login, and a grant if the ensemble enforces grants. Nothing was changed.`
+  return new UndoError('UNDO_DENIED', message, { remedy: loginAdvice })
 }
 
 /** @param paths the nodes whose values are forgotten; at least one */
@@ -44,5 +56,7 @@ export function notCovered(
   problem: string,
   remedy = 'To use backups, pass --from BACKUP_DIR',
 ): UndoError {
-  return new UndoError('UNDO_NOT_COVERED', `${problem}. Nothing was changed. ${remedy}.`)
+  return new UndoError('UNDO_NOT_COVERED', `${problem}. Nothing was changed.`, {
+    remedy: `${remedy}.`,
+  })
 }

@@ -15,6 +15,8 @@ export interface UndoRequest extends UndoTarget, Partial<CounterLimits> {
   readonly root: string
   /** Lists the nodes whose values are gone, instead of refusing. */
   readonly partial?: boolean | undefined
+  /** Ends the sentence that says what raising a sequence counter needs. */
+  readonly counterAdvice?: string
   /** More than this is refused with UNDO_TOO_LARGE. */
   readonly limit?: UndoLimit
   /** Ends the reading of the history. */

@@ -32,6 +32,9 @@ import {
   writesOf,
 } from './undo-batches.ts'
 import { concurrentChange, dropVersion, hasValue, overwrites, type Step } from './undo-plan.ts'
+import type { UndoRequest } from './undo-request.ts'
+
+type WriterOptions = CounterLimits & Pick<UndoRequest, 'counterAdvice'>
 
 const batchStepsMax = 2_000
 const batchBytesMax = 256 * 1_024
@@ -76,7 +79,7 @@ interface SentBatch extends Pick<Batch, 'steps' | 'isDeleting'> {
 
 export class UndoWriter {
   readonly #zk: Client
-  readonly #options: CounterLimits
+  readonly #options: WriterOptions
   readonly #progressed: (count: number) => void
   /** The existing nodes that have been written. */
   readonly #expectedByStep = new Map<Step, Expected>()
@@ -85,7 +88,7 @@ export class UndoWriter {
   #checksStats = true
   #hasLostReply = false
 
-  constructor(zk: Client, options: CounterLimits, progressed: (count: number) => void) {
+  constructor(zk: Client, options: WriterOptions, progressed: (count: number) => void) {
     this.#zk = zk
     this.#options = options
     this.#progressed = progressed
@@ -310,7 +313,7 @@ export class UndoWriter {
         ? await attempt(() => raiseCounter(this.#zk, step, this.#options))
         : undefined
     if (low !== undefined && this.#options.sequenceStepsMax > 0)
-      step.problem = `its sequence counter stays below ${step.sequence}. That needs the CREATE, DELETE and ADMIN permissions, and on Apache ZooKeeper a higher --sequence-steps`
+      step.problem = `its sequence counter stays below ${step.sequence}. That needs the CREATE, DELETE and ADMIN permissions${this.#options.counterAdvice ?? ''}`
     if (past !== undefined && step.interimAcl === past.acl) return
     if (isWritten && step.changes.includes('acl') && (await this.#setAcl(step, past!.acl))) return
     if (!this.#interim.has(step)) return

@@ -127,7 +127,7 @@ export class AccessStore {
       warning,
       ...review.warnings,
       leftCount > 0 &&
-        `${leftCount} of the sessions have not ended. Run "quorate status", and then "quorate users revoke" with --end-sessions.`,
+        `${leftCount} of the sessions have not ended. Check that the ensemble is healthy, and then repeat this to end them.`,
       ending !== undefined &&
         survey.unknownCount > 0 &&
         'Sessions that no member could identify were not ended. Repeat this after one session timeout.',

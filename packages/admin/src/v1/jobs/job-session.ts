@@ -3,6 +3,7 @@ import { MessageChannel, parentPort, workerData } from 'node:worker_threads'
 import { type Transport, ZooKeeperError } from '@quorate/client'
 import { nodeWorld } from '@quorate/client/node/node-world'
 import { ZooKeeper } from '@quorate/client/core'
+import { UndoError } from '@quorate/data-tools/undo/undo-error'
 import { CodedError } from '@quorate/protocol/platform/coded-error'
 
 export interface JobSession {
@@ -13,6 +14,8 @@ export interface JobSession {
 export interface JobFailure {
   readonly code: string
   readonly message: string
+  /** The message without its remedy, for an `UndoError`. */
+  readonly problem?: string | undefined
   /** The node, for a `ZooKeeperError`. */
   readonly path?: string | undefined
   /** The code of the error that has caused it, if any. */
@@ -65,6 +68,7 @@ export async function serveJob(
     answer = {
       code: error.code as string,
       message: error.message,
+      problem: error instanceof UndoError ? error.problem : undefined,
       path,
       causeCode,
     } satisfies JobFailure

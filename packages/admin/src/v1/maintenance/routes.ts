@@ -54,7 +54,12 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
       return await make(maintenance)
     } catch (cause) {
       if (!(cause instanceof MaintenanceError)) throw cause
-      throw new HttpError(statusesByCode[cause.code], cause.code, cause.message, { cause })
+      const { code, message } = cause
+      const remedy = code === 'DRAIN_UNSAFE' ? ' To drain it anyway, use --force.' : ''
+      throw new HttpError(statusesByCode[code], code, message + remedy, {
+        cause,
+        consoleMessage: message,
+      })
     }
   }
 

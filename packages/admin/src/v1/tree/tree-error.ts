@@ -1,5 +1,6 @@
 /** Turns the client's errors into HTTP errors. */
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
+import { signInAdvice } from '../../access/login-advice.ts'
 import { HttpError } from '../../http-error.ts'
 import { type TreeErrorCode, treeErrorStatuses } from '../contract/errors.ts'
 
@@ -7,9 +8,14 @@ export function treeError(
   code: TreeErrorCode,
   message: string,
   details: Readonly<Record<string, unknown>> = {},
+  consoleMessage?: string,
 ): HttpError {
   const retry = code === 'BUSY' || code === 'UNAVAILABLE' ? { retryAfterSeconds: 1 } : {}
-  return new HttpError(treeErrorStatuses[code], code, message, { details, ...retry })
+  return new HttpError(treeErrorStatuses[code], code, message, {
+    details,
+    consoleMessage,
+    ...retry,
+  })
 }
 
 /** The code, and a message where the client's own refers to its options. `%` stands for the path. */
@@ -61,6 +67,18 @@ const translations: Partial<Record<ZooKeeperErrorCode, Translation>> = {
   Unimplemented: ['UNIMPLEMENTED'],
 }
 
+const outdatedCursor = 'The older changes of % are no longer available. Reload the page.'
+
+/** Where the message names an option or a parameter. `%` stands for the path. */
+const consoleTemplates: Partial<Record<ZooKeeperErrorCode, string>> = {
+  BadArguments: 'The server rejected the request for % as invalid.',
+  CursorExpired: outdatedCursor,
+  CursorForeign: outdatedCursor,
+  CursorInvalid: outdatedCursor,
+  NoNode: '% does not exist.',
+  NotEmpty: '% has children now. Review them, and delete it again.',
+}
+
 /** Returns any other error unchanged. */
 export function translateError(error: unknown): unknown {
   if (!(error instanceof ZooKeeperError)) return error
@@ -72,9 +90,24 @@ export function translateError(error: unknown): unknown {
     const message = 'The change may or may not have been applied. Read the node before retrying.'
     return treeError('OUTCOME_UNKNOWN', message, { path })
   }
-  const message =
-    template === undefined || applied === 'unknown' || error.cause === 'needsLogin'
-      ? error.message.slice(`${error.code}: `.length)
-      : template.replace('%', () => path ?? 'the node')
-  return treeError(code, message, { path })
+  const own = error.message.slice(`${error.code}: `.length)
+  const isOwnBetter = applied === 'unknown' || error.cause === 'needsLogin'
+  const message = isOwnBetter ? own : (filled(template, path) ?? own)
+  return treeError(code, message, { path }, consoleMessageOf(error, template))
+}
+
+/** Undefined if the client's own message will do. */
+function consoleMessageOf(error: ZooKeeperError, template: string | undefined): string | undefined {
+  const { code, path, op, applied, cause } = error
+  const isOrphan = code === 'NoNode' && op?.startsWith('create') === true
+  const own = isOrphan ? 'The parent of % does not exist.' : consoleTemplates[code]
+  const text = filled(own ?? template, path)
+  if (text === undefined) return undefined
+  if (cause === 'needsLogin')
+    return `The history of ${path} needs a verified login, and a grant if the ensemble enforces grants. ${signInAdvice}`
+  return applied === 'unknown' ? `${text} A part of the change may have been made.` : text
+}
+
+function filled(template: string | undefined, path: string | undefined): string | undefined {
+  return template?.replace('%', () => path ?? 'the node')
 }

@@ -4,6 +4,7 @@ import { shellWord } from '@quorate/log/tools/printable-text'
 import { entryScript } from '@quorate/protocol/platform/entry-point'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { requireGrants, requirePastAccess, requireUser } from '../../access/access.ts'
+import { signInAdvice } from '../../access/login-advice.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
 import type { Undo, UndoQuery } from '../contract/undo.ts'
@@ -12,6 +13,14 @@ import { jobLimitOf, runInThread } from '../jobs/job-thread.ts'
 import { serve } from '../serve-route.ts'
 import type { Users } from '../users/users.ts'
 import type { UndoAnswer, UndoJob } from './undo-worker.ts'
+
+/** These replace the remedies that name the command's flags. */
+const consoleRemedies: Readonly<Record<string, string>> = {
+  UNDO_NOT_COVERED:
+    'Preview it again, or try the console of another server. "quorate undo" can also use a backup.',
+  UNDO_DENIED: signInAdvice,
+  UNDO_INCOMPLETE: 'Repeat the undo to restore the rest.',
+}
 
 export function registerUndo(
   app: AdminApp,
@@ -65,6 +74,8 @@ async function undo(
   if (!code.startsWith('UNDO_')) throw new ZooKeeperError(code as ZooKeeperErrorCode, { path })
   throw new HttpError(code === 'UNDO_DENIED' ? 403 : 409, code, answer.message, {
     details: { command },
+    consoleMessage:
+      answer.problem === answer.message ? undefined : `${answer.problem} ${consoleRemedies[code]}`,
   })
 }
 

@@ -62,7 +62,7 @@ function OffText() {
     return (
       <p>
         A standalone server has no members to manage. For an ensemble that can grow, start a new
-        server with <code class="nowrap">--bootstrap</code> and <code>quorate.autopilot=true</code>.
+        server with <code>quorate.bootstrap=true</code> and <code>quorate.autopilot=true</code>.
       </p>
     )
   }

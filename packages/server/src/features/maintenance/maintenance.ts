@@ -122,7 +122,7 @@ export class Maintenance {
     if (this.#drain !== undefined || this.#isClosed || undoCount !== this.#undoCount)
       return this.status
     if (warning !== undefined && options.force !== true)
-      throw new MaintenanceError('DRAIN_UNSAFE', `${warning} To drain it anyway, use --force.`)
+      throw new MaintenanceError('DRAIN_UNSAFE', warning)
     const message = `Draining at the request of an administrator. ${warning ?? ''}`.trim()
     this.#parts.log.write({ level: warning ? 'warn' : 'info', code: 'DRAIN_STARTED', message })
     void this.#keepDrained(this.#begin(warning ?? null))
