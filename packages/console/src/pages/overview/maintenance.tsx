@@ -75,10 +75,13 @@ function DrainDialog({
 }) {
   const write = useWrite(reload)
   const force = write.error?.code === 'DRAIN_UNSAFE'
-  const begin = (): Promise<unknown> => request('POST /v1/drain', { body: { force } })
+  // Behind a load balancer, each request may reach another server. Only the one that the dialog names accepts this one.
+  const [serverId] = useState(ensemble.value.data?.serverId)
+  const begin = (): Promise<unknown> =>
+    request('POST /v1/drain', { query: { serverId }, body: { force } })
   return (
     <Confirmation
-      title={`Drain this server${addressSuffix(ensemble.value.data?.serverId)}?`}
+      title={`Drain this server${addressSuffix(serverId)}?`}
       action={force ? 'Drain anyway' : 'Drain'}
       isDangerous={force}
       {...{ write, change: begin, onClose }}
@@ -117,7 +120,7 @@ export function DrainNotice({ drain: { data, reload }, canUndo }: DrainNoticePro
             {warning}
           </p>
           {canUndo && (
-            <Button aria-busy={write.isBusy} onClick={() => write.run(undo)}>
+            <Button aria-busy={write.isBusy} onClick={() => write.run(() => undo(data.serverId))}>
               Undo the drain
             </Button>
           )}
@@ -128,7 +131,7 @@ export function DrainNotice({ drain: { data, reload }, canUndo }: DrainNoticePro
   )
 }
 
-async function undo(): Promise<void> {
-  await request('DELETE /v1/drain')
+async function undo(serverId: number): Promise<void> {
+  await request('DELETE /v1/drain', { query: { serverId } })
   toast('This server accepts clients again')
 }
