@@ -18,6 +18,28 @@ export function frameCases(shared: () => Shared): void {
   test('a user name is shown as text, and is kept across a reload only on request', () =>
     account(shared()))
   test('a page shows an error as text, and recovers by itself', () => errorState(shared()))
+  test('the harness reports a message that names an option, unless it is a command or a key', () =>
+    wording(shared()))
+}
+
+async function wording({ ui, standalone }: Shared): Promise<void> {
+  const page = await ui.open(standalone.url)
+  for (const [index, [message, isReported]] of (
+    [
+      ['Pass --force.', true],
+      ['Use createParents.', true],
+      ['querystring/path is invalid.', true],
+      ['Run "quorate restore --to-time TIME".', false],
+      ['Set quorate.partitions.groupsMax=4.', false],
+    ] as const
+  ).entries()) {
+    const json = { code: 'REFUSED', message }
+    await page.route('**/v1/usage*', (it) => it.fulfill({ status: 409, json }))
+    await page.goto(`${standalone.url}#/usage?path=/${index}`)
+    await page.getByRole('alert').getByText(message).waitFor()
+    if (isReported) assert.throws(() => ui.assertNoProblems(), /names an option/)
+    else ui.assertNoProblems()
+  }
 }
 
 async function everyPage({ ui, standalone }: Shared): Promise<void> {

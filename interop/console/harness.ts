@@ -30,16 +30,20 @@ const timeoutMs = 30_000
 /** Chromium logs these for every error status and refused connection, which tests provoke on purpose. */
 const failedRequest =
   /^Failed to load resource: (?:the server responded .* (?:40[0139]|404|41\d|429|503)|net::ERR_(?:CONNECTION|EMPTY|INCOMPLETE))/
-/** A flag, a query parameter or a client option. Keys of zoo.cfg are allowed, and some of them have the same forms. */
-const optionName = String.raw`(?:^|[\s(])--?[a-z]|[?&]\w+=|\b(?:querystring|body|params)/|\b(?:option|parameter|cursor)\b|\b(?:addAuth|getAcl|whoAmI|createParents|dryRun|endSessions|skipUnreadable|to(?:Zxid|Time)|\w+(?:Bytes|s|ing)Max)\b`
-/** Reports each error or notice that names one, other than in a complete command. A message may be visible only briefly. */
-const messageWatch = String.raw`new MutationObserver(() => {
+/** A flag, a query parameter or a client option. A key of zoo.cfg is none of them. */
+const optionName =
+  /(?:^|[\s("])--?[a-z]|[?&]\w+=|\b(?:querystring|body|params)\/|\b(?:options?|parameters?|cursor)\b|(?<![.\w])(?:addAuth|getAcl|whoAmI|createParents|dryRun|endSessions|skipUnreadable|toZxid|toTime|[a-z]\w+Max)\b/
+/** A command for a job that the console cannot do: in quotes, or with the lead-in of the server's messages. */
+const command = /"quorate [^"]+"|your connection options: quorate .*/g
+/** Reports each error or notice that names an option outside a command. It runs in the page, because a message may be shown only briefly. */
+const messageWatch = `new MutationObserver(() => {
   for (const it of document.querySelectorAll('[role=alert], .notice, .toast, .state, .sign-in-page p')) {
     const copy = it.cloneNode(true)
     for (const code of copy.querySelectorAll('code'))
       if (code.textContent.startsWith('quorate ')) code.remove()
-    const text = copy.textContent.replace(/"quorate [^"]+"|: quorate .*/g, '')
-    if (/${optionName}/.test(text)) console.error('This message names an option: ' + it.textContent)
+    for (const block of copy.querySelectorAll('p, div, code, button')) block.before(' ')
+    if (${optionName}.test(copy.textContent.replace(${command}, '')))
+      console.error('This message names an option: ' + it.textContent)
   }
 }).observe(document, { subtree: true, childList: true, characterData: true })`
 const axeSource = readFileSync(
