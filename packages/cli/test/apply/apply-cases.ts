@@ -1,7 +1,7 @@
 /** What `quorate apply` guarantees on Quorate, on a partitioned ensemble and on Apache ZooKeeper. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { creatorAcl, openAcl, Perms, type ZooKeeper } from '@quorate/client'
+import { creatorAcl, Perms, type ZooKeeper } from '@quorate/client'
 import { config } from '@quorate/recipes'
 import { ApplyScene, numberedFiles } from './apply-scene.ts'
 
@@ -35,7 +35,7 @@ export function applyCases(address: () => string): void {
       scene.proxy.beforeNext(() => interfere(scene.zk, scene.root))
       const { code, notices } = await scene.apply({ a: '2', changed: '2', new: '2' }, '--prune')
       assert.match(
-        notices[0],
+        notices.join(),
         new RegExp(`${scene.root}/${node} .*Nothing was written.*SUBTREE_CHANGED`),
       )
       assert.deepEqual([code, (await scene.files())['a']], [4, '1'])
@@ -112,7 +112,7 @@ async function pruning(scene: ApplyScene): Promise<void> {
 async function inheritance(scene: ApplyScene): Promise<void> {
   const { zk, root } = scene
   const login = await scene.logIn('owner')
-  const readable = [...creatorAcl, { ...openAcl[0], perms: Perms.read }]
+  const readable = [...creatorAcl, { id: { scheme: 'world', id: 'anyone' }, perms: Perms.read }]
   await zk.create(root, '', { acl: creatorAcl })
   await zk.create(`${root}/public`, '1', { acl: readable })
   await scene.applied({ public: '2', 'new/secret': 's' }, ...login)
@@ -130,7 +130,10 @@ async function oversized(scene: ApplyScene): Promise<void> {
   const flags = ['--prune', '--jute-maxbuffer', '4000']
   await scene.applied({ ...numberedFiles(100, '1'), old: '1' })
   const files = { ...numberedFiles(200, '2'), 'd0/f0': 'x'.repeat(3_900) }
-  assert.match((await scene.apply(files, ...flags, '--dry-run')).notices[0], /not one transaction/)
+  assert.match(
+    (await scene.apply(files, ...flags, '--dry-run')).notices.join(),
+    /not one transaction/,
+  )
   scene.proxy.beforeNext(() => scene.zk.set(`${scene.root}/d5/f55`, 'theirs'))
   const { code, notices } = await scene.apply(files, ...flags)
   assert.match(

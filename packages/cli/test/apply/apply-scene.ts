@@ -40,8 +40,8 @@ export class ApplyScene {
     }
   }
 
-  run(...args: string[]): Promise<ToolRun> {
-    return runTool(quorate, [args[0], '--server', this.proxy.address, ...args.slice(1)])
+  run(command: string, ...args: string[]): Promise<ToolRun> {
+    return runTool(quorate, [command, '--server', this.proxy.address, ...args])
   }
 
   apply(files: Files, ...flags: string[]): Promise<ToolRun> {
@@ -57,7 +57,7 @@ export class ApplyScene {
   }
 
   /** The leaves below the root. */
-  async files(path = this.root): Promise<Record<string, unknown>> {
+  async files(path: string = this.root): Promise<Record<string, unknown>> {
     await this.zk.sync()
     const names = (await this.zk.children(path)).toSorted()
     if (names.length === 0) return { [path.slice(this.root.length + 1)]: await this.zk.get(path) }
