@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { creatorAcl, Perms, type ZooKeeper } from '@quorate/client'
 import { config } from '@quorate/recipes'
-import { ApplyScene, numberedFiles } from './apply-scene.ts'
+import { ApplyScene, type Files, numberedFiles } from './apply-scene.ts'
 
 type Interference = (zk: ZooKeeper, root: string) => Promise<unknown>
 
@@ -146,10 +146,13 @@ async function oversized(scene: ApplyScene): Promise<void> {
   assert.deepEqual(await scene.files(), files)
 }
 
+function others(value: string): Files {
+  return { plain: value, 'named/.value': value, 'named/history/a': '' }
+}
+
 async function versions(scene: ApplyScene): Promise<void> {
   const { zk, root } = scene
   const options = { schema: { parse: Number } }
-  const others = (value: string) => ({ plain: value, 'named/.value': value, 'named/history/a': '' })
   await scene.applied({ rate: '1', ...others('1') })
   await using first = config(zk, `${root}/rate`, options)
   await first.set(2)

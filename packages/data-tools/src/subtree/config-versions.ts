@@ -28,17 +28,18 @@ export async function planConfigVersions(
 ): Promise<ConfigVersions> {
   const opsByPath = new Map<string, readonly MultiOp[]>()
   const gapPaths: string[] = []
-  const mayHaveHistory = (step: Step): step is Update =>
-    step.action === 'update' &&
-    Boolean(step.seen.stat?.numChildren) &&
-    !isParentByPath.has(historyPathOf(step.path))
-  await inParallel([...plan.writes().filter(mayHaveHistory)], async (step) => {
+  await inParallel([...plan.writes().filter(updatesParent)], async (step) => {
+    if (isParentByPath.has(historyPathOf(step.path))) return
     if (!(await unless(hasHistory(zk, step.path), 'NoNode', 'NoAuth'))) return
     const ops = await unless(historyOperations(zk, step), 'NoNode', 'NoAuth')
     if (ops === undefined) gapPaths.push(step.path)
     else opsByPath.set(step.path, ops)
   })
   return { opsByPath, gapPaths }
+}
+
+function updatesParent(step: Step): step is Update {
+  return step.action === 'update' && Boolean(step.seen.stat?.numChildren)
 }
 
 async function hasHistory(zk: Client, path: string): Promise<boolean> {

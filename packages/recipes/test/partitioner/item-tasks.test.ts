@@ -18,7 +18,7 @@ async function openGroup(t: TestContext) {
     assert.deepEqual(problems, [])
   })
   const ownerByItem = new Map<string, string>()
-  const tokenByItem = new Map<string, bigint>()
+  const tokenByItem = new Map<string, number>()
   const stops: string[] = []
   const join = async (identifier: string, options: Partial<PartitionerOptions> = {}) => {
     const zk = await server.client({ onExpired: 'renew' })
@@ -26,7 +26,7 @@ async function openGroup(t: TestContext) {
     const member = { zk, partitioner, stopping: Promise.resolve(), ended: Promise.resolve() }
     member.ended = partitioner.run(async (item, { signal, token }) => {
       if (ownerByItem.has(item)) problems.push(`${item} has two owners`)
-      if (token <= (tokenByItem.get(item) ?? 0n))
+      if (token <= (tokenByItem.get(item) ?? 0))
         problems.push(`the token of ${item} has not risen`)
       ownerByItem.set(item, identifier)
       tokenByItem.set(item, token)
