@@ -65,7 +65,7 @@ async function underLoad({ ui }: Shared): Promise<void> {
   await assertAccessible(page)
 
   await lost!.kill()
-  await page.getByRole('row', { name: /Group 1 A voter is behind .* 2 behind/ }).waitFor()
+  await page.getByRole('row', { name: /Group 1 Degraded .* 2 unreachable/ }).waitFor()
   await screenshot(page, 'partitions-degraded')
   await assertFitsNarrowWindow(page, 'partitions-degraded')
   await page.close()

@@ -5,11 +5,13 @@ import { OpCode } from '@quorate/protocol/client/op-code'
 import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import { startEnsemble, type TestEnsemble } from '@quorate/testkit'
 import { freePorts } from '../../../../harness/ports.ts'
+import { eventually } from '../../../../harness/wait.ts'
 import { ensembleSchema } from '../../src/v1/contract/ensemble.ts'
 import { seriesSchema } from '../../src/v1/contract/series.ts'
 import { sessionPageSchema } from '../../src/v1/contract/sessions.ts'
-import { timelineSchema } from '../../src/v1/contract/timeline.ts'
-import { administrator, administratorSettings, startAdminServer } from '../admin-fixture.ts'
+import { serversSchema } from '../../src/v1/contract/servers.ts'
+import { type Timeline, timelineSchema } from '../../src/v1/contract/timeline.ts'
+import { administrator, administratorSettings, send, startAdminServer } from '../admin-fixture.ts'
 import { endedSession, endSession, fetchUntil, type Served } from './diagnosis-api.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { noBody, untilClosed } from '../../../server/test/server-fixture.ts'
@@ -49,6 +51,31 @@ async function assertOutageIsRecorded(ensemble: TestEnsemble): Promise<void> {
     })
 }
 
+function accountOf({ elections }: Timeline): string {
+  return JSON.stringify(
+    elections.map((each) => [each.serverId, each.cause, each.epoch, each.durationMs]),
+  )
+}
+
+/** Waits until all members give the same account of the elections. */
+async function agreedTimeline(ensemble: TestEnsemble): Promise<Timeline> {
+  return await eventually({ what: 'the same timeline', timeoutMs: 30_000 }, async () => {
+    const all = await Promise.all(
+      ensemble.members.map((member) =>
+        fetchUntil(
+          member,
+          '/v1/timeline',
+          timelineSchema,
+          ({ members, elections }) =>
+            members!.every(({ problem }) => problem === null) &&
+            elections.every(({ durationMs }) => durationMs !== null),
+        ),
+      ),
+    )
+    return new Set(all.map(accountOf)).size === 1 ? all[0] : undefined
+  })
+}
+
 describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
   it('shows a standalone server', async () => {
     await using server = await startAdminServer()
@@ -77,6 +104,45 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
   })
 
   for (const consensus of ['zab', 'raft', 'paxos'] as const) {
+    it(`gives one account of a transfer, a kill and a restart on every member, with ${consensus}`, async () => {
+      const slow = { ...settings, tickTime: 2_000 }
+      await using ensemble = await startEnsemble(3, { admin: true, consensus, settings: slow })
+      const startedAtMs = performance.now()
+      const first = await ensemble.leader()
+      const transfer = { method: 'POST', headers: administrator, body: {} }
+      assert.equal((await send(`${first.adminUrl}/v1/leader/transfer`, transfer)).status, 200)
+      await ensemble.settled()
+      const { elections, roles } = await agreedTimeline(ensemble)
+      assert.equal(
+        elections.findLast((each) => each.serverId === undefined)?.cause,
+        'LEADER_HANDED_OVER',
+      )
+      assert.deepEqual(
+        roles.filter((each) => each.role === 'unreachable' && !each.isBeforeStart),
+        [],
+      )
+
+      const second = await ensemble.leader()
+      await second.kill()
+      await ensemble.leader()
+      const uptimeMsMin = Math.floor(performance.now() - startedAtMs)
+      const { servers } = await fetchUntil(first, '/v1/servers', serversSchema)
+      assert.ok(servers[first.id - 1].profile!.uptimeMs >= uptimeMsMin)
+      await fetchUntil(
+        first,
+        '/v1/timeline',
+        timelineSchema,
+        ({ members }) => members![second.id - 1].problem !== null,
+      )
+
+      await second.restart()
+      await ensemble.settled()
+      const after = await agreedTimeline(ensemble)
+      const last = after.elections.findLast((each) => each.serverId === undefined)!
+      assert.equal(last.previousLeaderId, second.id)
+      assert.ok(last.startedAt < after.members![second.id - 1].startedAt!)
+    })
+
     it(`shows an outage that nobody watched, and a follower's view of a leader's death, with ${consensus}`, async () => {
       await using ensemble = await startEnsemble(3, { admin: true, consensus, settings })
       await assertOutageIsRecorded(ensemble)
@@ -103,7 +169,7 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
         timelineSchema,
         (each) =>
           each.elections.at(-1)?.previousLeaderId === leader.id &&
-          each.elections.at(-1)?.durationMs !== null &&
+          each.elections.every(({ durationMs }) => durationMs !== null) &&
           each.roles.findLast(({ serverId }) => serverId === leader.id)?.role === 'unreachable',
       )
       const election = elections.at(-1)!
@@ -120,7 +186,7 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
         end?.cause,
         follower.mode === 'leader' ? 'not-resumed' : 'disconnected-by-server',
       )
-      assert.deepEqual(end.elections.at(-1), election)
+      assert.equal(end.elections.at(-1)?.epoch, election.epoch)
 
       await other.kill()
       const alone = await fetchUntil(

@@ -6,7 +6,7 @@ import type { ServerParts } from '@quorate/server/features/index'
 import { EnsembleLoad } from '../../src/v1/ensemble/ensemble-load.ts'
 import { endSession } from '../../src/v1/sessions/end-session.ts'
 import { connectionsAfter } from '../../src/v1/sessions/session-connections.ts'
-import { MemberRoles, overlay } from '../../src/v1/timeline/member-roles.ts'
+import { MemberRecords } from '../../src/v1/timeline/member-records.ts'
 
 const id = 7n as SessionId
 
@@ -90,9 +90,11 @@ it('leaves out a member whose answer is malformed or too long', async () => {
     [null, 'unsupported', 'unsupported'],
   )
   assert.deepEqual((await connectionsAfter(parts, 0n, 1)).unaskedServerIds, [2, 3])
-  const roles = new MemberRoles()
-  await roles.refresh(parts)
-  assert.deepEqual(roles.complete([], Infinity), [])
+  const records = await new MemberRecords().read(parts)
+  assert.deepEqual(
+    records.flatMap(({ periods }) => periods),
+    [],
+  )
 })
 
 it('ends a local session on a member that counts as unreachable, but answers', async () => {
@@ -111,31 +113,29 @@ it('ends a local session on a member that counts as unreachable, but answers', a
 it('corrects the times of a record whose first answer was delayed', async (t) => {
   let nowMs = 0
   t.mock.method(performance, 'now', () => nowMs)
-  const roles = new MemberRoles()
+  const records = new MemberRecords()
   const periods = [{ serverId: 2, role: 'leader', fromMs: 100 }]
   const starts: number[] = []
   for (const delayMs of [400, 10, 300, 0]) {
     nowMs += 1_000
-    await roles.refresh(partsWith({ 2: { nowMs: nowMs - delayMs, periods }, 3: 'silent' }))
-    starts.push(roles.complete([], nowMs)[0].fromMs)
+    const [, second] = await records.read(
+      partsWith({ 1: 'silent', 2: { nowMs: nowMs - delayMs, periods }, 3: 'silent' }),
+    )
+    starts.push(second.periods[0].fromMs)
   }
   assert.deepEqual(starts, [500, 110, 110, 110])
 })
 
-it('fills only the gaps in a record of roles', () => {
-  const periods = [
-    ['follower', 0, 10],
-    ['unknown', 10, undefined],
-    ['follower', 5, 20],
-    ['unreachable', 20, 30],
-    ['looking', 25, 35],
-  ] as const
-  const merged = overlay(
-    periods.map(([role, fromMs, toMs]) => ({ serverId: 2, role, fromMs, toMs })),
-    50,
+it('keeps the roles of a member that reports no events, and says that these are missing', async () => {
+  const answer = { nowMs: 5, periods: [{ serverId: 2, role: 'leader', fromMs: 0 }] }
+  const records = await new MemberRecords().read(
+    partsWith({ 1: 'silent', 2: answer, 3: 'unreachable' }),
   )
   assert.deepEqual(
-    merged.map(({ role, fromMs, toMs }) => `${role} ${fromMs} ${toMs}`),
-    ['follower 0 20', 'unreachable 20 30', 'looking 30 35', 'unknown 35 undefined'],
+    records.slice(1).map(({ periods, problem }) => [periods.length, problem]),
+    [
+      [1, 'unsupported'],
+      [0, 'unreachable'],
+    ],
   )
 })

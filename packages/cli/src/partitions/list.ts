@@ -116,8 +116,12 @@ function* textLines(
 }
 
 function groupRow(group: GroupSummary): Cell[] {
-  const { id, state, leaderId, servers, behind, unitCount, nodeCount, dataBytes } = group
-  const names = servers.map((server) => (behind.includes(server) ? `${server}(behind)` : server))
+  const { id, state, leaderId, servers, behind, unreachable, unitCount, nodeCount, dataBytes } =
+    group
+  const names = servers.map((server) => {
+    if (unreachable?.includes(server) === true) return `${server}(unreachable)`
+    return behind.includes(server) ? `${server}(behind)` : server
+  })
   const name = id === 0 ? '0 (root)' : id
   return [
     name,

@@ -65,6 +65,8 @@ export interface GroupSummary extends MeasuredLoad {
   readonly leaderId: number | null
   /** The servers whose replica is not in sync with the leader. */
   readonly behind: readonly number[]
+  /** Those of `behind` that are connected neither to this group's leader nor to that of the root group. Absent in release 0.9.0. */
+  readonly unreachable?: readonly number[]
   readonly unitCount: number
 }
 

@@ -74,7 +74,7 @@ export function overviewOf(settings: PartitionSettings, listed: Listed): Partiti
     groupsSetting: settings.groups,
     replicas: settings.replicas,
     groups: records.map((record) => ({
-      ...groupSummaryOf(record, reading.get(record.id)),
+      ...groupSummaryOf(record, reading.get(record.id), reading.get(rootGroup)),
       unitCount: countByGroup.get(record.id) ?? 0,
     })),
     busiestUnits: firstUnits(busy, busiestCount).map((unit) => summaryOf(unit, listed)),
@@ -120,19 +120,30 @@ function firstUnits(units: readonly string[], countMax: number): string[] {
 function groupSummaryOf(
   record: GroupRecord,
   reading: GroupReading | undefined,
+  root: GroupReading | undefined,
 ): Omit<GroupSummary, 'unitCount'> {
   const base = { id: record.id, servers: record.hosts.toSorted((a, b) => a - b) }
   if (reading === undefined)
-    return { ...base, state: 'unavailable', leaderId: null, behind: [], ...unknownLoad }
-  const { serverId: leaderId, voters, caughtUp, nodeCount, dataBytes } = reading.status
+    return {
+      ...base,
+      state: 'unavailable',
+      leaderId: null,
+      behind: [],
+      unreachable: [],
+      ...unknownLoad,
+    }
+  const { serverId: leaderId, voters, caughtUp, connected, nodeCount, dataBytes } = reading.status
   // The root group's leader does not always know the progress of its observers.
   const tracked = record.id === rootGroup ? voters : base.servers
   const behind = tracked.filter((id) => id !== leaderId && !caughtUp.includes(id))
+  // A server that is connected in the root group is running, although its new replica may not have connected yet.
+  const running = connected?.concat(root?.status.connected ?? [])
+  const unreachable = behind.filter((id) => running?.includes(id) === false)
   let state: GroupSummary['state'] = behind.some((id) => voters.includes(id))
     ? 'degraded'
     : 'serving'
   if (record.change !== undefined) state = 'changing'
   if (record.isRetiring === true) state = 'retiring'
   const { writesPerSecond } = reading
-  return { ...base, state, leaderId, behind, writesPerSecond, nodeCount, dataBytes }
+  return { ...base, state, leaderId, behind, unreachable, writesPerSecond, nodeCount, dataBytes }
 }

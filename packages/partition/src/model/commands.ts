@@ -166,6 +166,8 @@ export interface GroupStatus {
   readonly observers: readonly number[]
   /** Known to the leader only. */
   readonly caughtUp: readonly number[]
+  /** The leader and the members that are connected to it. Known to the leader only, and absent in release 0.9.0. */
+  readonly connected?: readonly number[]
   readonly nodeCount: number
   readonly ephemeralCount: number
   readonly watchCount: number

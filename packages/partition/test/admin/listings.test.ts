@@ -4,7 +4,10 @@ import { type Listed, overviewOf, unitPageOf } from '../../src/admin/listings.ts
 import { partitionDefaults } from '../../src/model/settings.ts'
 import { UnitPatterns } from '../../src/model/unit-patterns.ts'
 
-function listedOf(names: readonly string[]): Listed {
+function listedOf(
+  names: readonly string[],
+  connected?: { root: number[]; group: number[] },
+): Listed {
   const units = new Map(names.map((name, i) => [name, { group: 1 + (i % 2), changedAt: 1 }]))
   const groups = [1, 2].map((id) => ({ id, founders: [], hosts: [1, 2, 3] }))
   const counts = {
@@ -24,13 +27,14 @@ function listedOf(names: readonly string[]): Listed {
     voters: [1, 2, 3],
     observers: [],
     caughtUp: [2],
+    ...(connected && { connected: connected.group }),
   }
   const load = { writesPerSecond: 4, nodeCount: 1, dataBytes: 0 }
   const reading = new Map([
     [
       0,
       {
-        status: { ...status, caughtUp: [2, 3] },
+        status: { ...status, caughtUp: [2, 3], ...(connected && { connected: connected.root }) },
         writesPerSecond: 4,
         loadByUnit: new Map([['/t/pinned', load]]),
       },
@@ -83,5 +87,20 @@ test('the overview shows which groups are degraded or do not answer', () => {
   assert.deepEqual(
     busiestUnits.map(({ unit }) => unit),
     ['/t/pinned'],
+  )
+})
+
+test('a server is unreachable only if both leaders say that it is not connected', () => {
+  const settings = { ...partitionDefaults, patterns: new UnitPatterns(['/t/*']) }
+  const all = [1, 2, 3]
+  const two = [1, 2]
+  assert.deepEqual(
+    [
+      { root: two, group: two },
+      { root: all, group: two },
+      { root: two, group: all },
+      undefined,
+    ].map((connected) => overviewOf(settings, listedOf([], connected)).groups[1].unreachable),
+    [[3], [], [], []],
   )
 })

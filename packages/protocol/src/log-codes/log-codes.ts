@@ -260,7 +260,7 @@ const table = {
   TRANSFER_STARTED: { area: 'roles', level: 'info', meaning: 'A transfer, drain or stop is moving the leadership of `group` to the server `to`. Group 0 is the ensemble or its root group.' },
   LEADER_ZONE_TRANSFER: { area: 'roles', level: 'info', meaning: 'This leader is handing over to the server `to`, which is in `quorate.leaderZone`.' },
   LEADER_ZONE_WAITING: { area: 'roles', level: 'info', meaning: 'This leader is outside `quorate.leaderZone`, and keeps its role for the reason in the message.' },
-  LEADER_HANDED_OVER: { area: 'roles', level: 'warn', meaning: 'This leader stepped down for a reconfiguration or a leadership transfer.' },
+  LEADER_HANDED_OVER: { area: 'roles', level: 'warn', meaning: 'The leader stepped down, for example for a reconfiguration or a leadership transfer. Its own log has the reason.' },
   LEARNER_LAGGING: { area: 'roles', level: 'warn', meaning: 'A follower or observer is behind by more than two ticks or 4 s, whichever is longer.', action: 'Check the link to that server, and its disk.' },
   LEADER_DISK_SLOW: { area: 'roles', level: 'warn', meaning: 'This leader’s log lagged behind its followers’ (`quorate.leaderDiskLag`), so it steps down and votes for another server.', action: 'Check its disk.' },
   VOTER_LEFT: { area: 'roles', level: 'warn', meaning: 'A voter that had elected this server started a new election before a quorum had connected.', action: 'If it repeats, check that this server’s quorum port is reachable.' },

@@ -38,6 +38,10 @@ export const partitionGroupSchema = z.object({
   servers: z.array(z.number()),
   leaderId: z.number().nullable(),
   behind: z.array(z.number()).describe('The servers whose replica is not in sync.'),
+  unreachable: z
+    .array(z.number())
+    .optional()
+    .describe('Those of `behind` that are not connected to the leader.'),
   unitCount: z.number(),
   ...load,
 })

@@ -5,7 +5,7 @@ export const serverProfileSchema = z.object({
   version: z.string(),
   hostName: z.string(),
   runtime: z.string(),
-  uptimeMs: z.number(),
+  uptimeMs: z.number().describe('Since the server started, whatever its roles have been.'),
   memory: z.object({
     usedBytes: z.number(),
     budgetBytes: z.number(),

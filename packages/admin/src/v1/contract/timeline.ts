@@ -1,6 +1,6 @@
 /**
- * `GET /v1/timeline`: what the answering server has seen since it started, oldest first. The other members fill the gaps in `roles`,
- * which can therefore begin before `since`. Times are milliseconds since 1970.
+ * `GET /v1/timeline`: what the members have recorded since they started, merged and oldest first. It can therefore begin before `since`,
+ * the start of the answering server. Times are milliseconds since 1970.
  */
 import * as z from 'zod'
 import { memberRoleSchema } from './ensemble.ts'
@@ -11,10 +11,16 @@ export const roleSpanSchema = z.object({
   role: memberRoleSchema,
   from: z.number(),
   to: z.number().nullable().describe('Null for the current role.'),
+  isBeforeStart: z
+    .boolean()
+    .optional()
+    .describe(
+      'True if an unreachable member has not been seen running yet, so that this is not an outage.',
+    ),
 })
 export type RoleSpan = z.infer<typeof roleSpanSchema>
 
-/** A period in which the answering server had no leader. If `epoch` equals `previousEpoch`, it rejoined the same leader. */
+/** A period without a leader. If `epoch` equals `previousEpoch`, a server rejoined the same leader. */
 export const electionSchema = z.object({
   startedAt: z.number(),
   durationMs: z.number().nullable().describe('Until the server served again; null until then.'),
@@ -26,6 +32,11 @@ export const electionSchema = z.object({
   epoch: z.number().nullable(),
 })
 export type Election = z.infer<typeof electionSchema>
+
+const timelineElectionSchema = electionSchema.extend({
+  serverId: z.number().optional().describe('Set if only this member was without a leader.'),
+})
+export type TimelineElection = z.infer<typeof timelineElectionSchema>
 
 export const membershipChangeSchema = z.object({
   at: z.number(),
@@ -68,14 +79,25 @@ const addressSpanSchema = z.object({
   to: z.number().nullable().describe('When the line was changed or removed; otherwise null.'),
 })
 
+const timelineMemberSchema = z.object({
+  id: z.number(),
+  startedAt: z.number().nullable().describe('Its last known start, at which its record begins.'),
+  stalls: z.array(stallSchema),
+  problem: z
+    .string()
+    .nullable()
+    .describe('Why its record is missing or ends early: unreachable, silent or unsupported.'),
+})
+
 export const timelineSchema = z.object({
   serverId: z.number().describe('The server that answers.'),
   since: z.number(),
   now: z.number(),
   roles: z.array(roleSpanSchema),
-  elections: z.array(electionSchema),
+  elections: z.array(timelineElectionSchema),
   membershipChanges: z.array(membershipChangeSchema),
-  stalls: z.array(stallSchema),
+  stalls: z.array(stallSchema).describe('Those of the answering server.'),
+  members: z.array(timelineMemberSchema).optional(),
   addresses: z.array(addressSpanSchema).optional(),
   deletes: z.array(largeDeleteSchema).optional(),
   forgotten: z.array(forgottenSubtreeSchema).optional(),

@@ -7,6 +7,7 @@ import { accessRefusalSchema, affectedClientSchema } from '../contract/access.ts
 import { memberRoleSchema } from '../contract/ensemble.ts'
 import { seriesSampleSchema } from '../contract/series.ts'
 import { serverProfileSchema } from '../contract/servers.ts'
+import { stallSchema } from '../contract/timeline.ts'
 import { limitSubjectSchema } from '../contract/traffic.ts'
 
 /** No member sends a longer list. The work of merging lists grows faster than their length. */
@@ -18,6 +19,32 @@ const periodSchema = z.object({
   role: memberRoleSchema.catch('unknown'),
   fromMs: z.number(),
   toMs: z.number().optional(),
+})
+
+const leadershipSchema = z.object({ leaderId: z.number(), epoch: z.number() })
+
+const eventsSchema = z.object({
+  startedAtMs: z.number(),
+  elections: listOf(
+    z.object({
+      startedAtMs: z.number(),
+      cause: z.string(),
+      reason: z.string(),
+      previous: leadershipSchema.optional(),
+      result: leadershipSchema.extend({ atMs: z.number() }).optional(),
+    }),
+  ),
+  membershipChanges: listOf(
+    z.object({
+      atMs: z.number(),
+      version: z.int(),
+      added: listOf(z.number()),
+      removed: listOf(z.number()),
+      changed: listOf(z.number()),
+      previous: listOf(z.object({ serverId: z.number(), address: z.string() })),
+    }),
+  ),
+  stalls: listOf(stallSchema.omit({ startedAt: true }).extend({ startedAtMs: z.number() })),
 })
 
 const sessionSchema = z.object({
@@ -96,7 +123,11 @@ const schemas = {
     undoFromMsByGroup: z.record(z.string(), z.number()).nullish(),
   }),
   load: z.object({ nowMs: z.int(), samples: listOf(seriesSampleSchema) }),
-  roles: z.object({ nowMs: z.number(), periods: listOf(periodSchema) }),
+  roles: z.object({
+    nowMs: z.number(),
+    periods: listOf(periodSchema),
+    events: eventsSchema.optional().catch(undefined),
+  }),
   sessions: z.object({ sessions: listOf(sessionSchema), localCount: z.number() }),
   'end-session': z.object({ isEnding: z.boolean() }),
   traffic: trafficSchema,

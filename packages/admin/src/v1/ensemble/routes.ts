@@ -11,7 +11,7 @@ import type { Autopilot } from '../contract/autopilot.ts'
 import { serve } from '../serve-route.ts'
 import { forgottenSubtrees } from '../timeline/forgotten-subtrees.ts'
 import { LargeDeletes } from '../timeline/large-deletes.ts'
-import { MemberRoles } from '../timeline/member-roles.ts'
+import { MemberRecords } from '../timeline/member-records.ts'
 import { timelineView } from '../timeline/timeline-view.ts'
 import { askMember } from './ask-member.ts'
 import { EnsembleLoad } from './ensemble-load.ts'
@@ -21,7 +21,7 @@ import { MemberProbes } from './member-probes.ts'
 
 export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const probes = new MemberProbes(context.config)
-  const roles = new MemberRoles()
+  const records = new MemberRecords()
   const deletes = new LargeDeletes(context)
   const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
@@ -41,8 +41,8 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
 
   serve(app, 'GET /v1/timeline', async (request) => {
     const parts = context.requireParts()
-    await Promise.all([probes.refresh(parts), roles.refresh(parts), deletes.refresh()])
-    const timeline = timelineView(parts.views.diagnosis.records, roles)
+    const [all] = await Promise.all([records.read(parts), probes.refresh(parts), deletes.refresh()])
+    const timeline = timelineView(parts.views.diagnosis.records, all)
     if (!maySeePast(request)) return { ...timeline, deletes: [], forgotten: [], needsLogin: true }
     return {
       ...timeline,

@@ -1,17 +1,25 @@
-/** The server's record of events, in the form of the API. */
+/** The members' records of roles and events, in the form of the API. */
 import { formatZxid } from '@quorate/protocol/txn/zxid'
-import type { Member } from '@quorate/consensus/quorum/member'
 import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
-import type { ElectionEvent, StallEvent } from '@quorate/server/features/diagnosis/server-events'
-import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
+import {
+  addressesOf,
+  type ElectionEvent,
+  type StallEvent,
+} from '@quorate/server/features/diagnosis/server-events'
 import type { Election, Stall, Timeline } from '../contract/timeline.ts'
-import type { MemberRoles } from './member-roles.ts'
+import type { MemberRecord } from './member-records.ts'
+import { mergedElections, mergedMembershipChanges } from './merged-events.ts'
+import { isBeforeStart, mergedRoles } from './merged-roles.ts'
 import { wallTimeOf } from './wall-time.ts'
 
-export function timelineView(diagnosis: ServerDiagnosis, others: MemberRoles): Timeline {
-  const { serverId, events, roles, startedAtMs, membership } = diagnosis
+export function timelineView(
+  diagnosis: ServerDiagnosis,
+  records: readonly MemberRecord[],
+): Timeline {
+  const { serverId, startedAtMs, membership } = diagnosis
   const nowMs = Math.floor(performance.now())
-  const periods = others.complete(roles.periods(nowMs), nowMs)
+  const periods = mergedRoles(records, nowMs)
+  const changes = mergedMembershipChanges(records)
   const unseen = [...(membership?.memberById.keys() ?? [])]
     .filter((id) => !periods.some((period) => period.serverId === id))
     .map((id) => ({ serverId: id, role: 'unknown' as const, fromMs: startedAtMs, toMs: undefined }))
@@ -26,31 +34,33 @@ export function timelineView(diagnosis: ServerDiagnosis, others: MemberRoles): T
         role: period.role,
         from: wallTimeOf(period.fromMs),
         to: period.toMs === undefined ? null : wallTimeOf(period.toMs),
+        ...(isBeforeStart(period, { periods, changes, nowMs }) && { isBeforeStart: true }),
       })),
-    elections: events.elections().map(electionView),
-    membershipChanges: events.membershipChanges().map((change) => ({
+    elections: mergedElections(records).map((it) => ({
+      ...electionView(it),
+      serverId: it.serverId,
+    })),
+    membershipChanges: changes.map((change) => ({
       at: wallTimeOf(change.atMs),
       version: `0x${formatZxid(change.version)}`,
       added: [...change.added],
       removed: [...change.removed],
       changed: [...change.changed],
     })),
-    stalls: events.stalls().map(stallView),
+    stalls: diagnosis.events.stalls().map(stallView),
+    members: records.map(({ serverId: id, events, problem = null }) => ({
+      id,
+      startedAt: events === undefined ? null : wallTimeOf(events.startedAtMs),
+      stalls: events?.stalls.map(stallView) ?? [],
+      problem,
+    })),
     addresses: [
-      ...events.membershipChanges().flatMap((it) => addressSpans(it.previous, wallTimeOf(it.atMs))),
-      ...addressSpans(membership?.memberById.values(), null),
+      ...changes.flatMap(({ previous, atMs }) =>
+        previous.map((it) => ({ ...it, to: wallTimeOf(atMs) })),
+      ),
+      ...addressesOf(membership).map((it) => ({ ...it, to: null })),
     ],
   }
-}
-
-function addressSpans(
-  members: Iterable<Member> | undefined,
-  to: number | null,
-): NonNullable<Timeline['addresses']> {
-  return [...(members ?? [])].flatMap((member) => {
-    const address = shownAddressOf(member)
-    return address === undefined ? [] : { serverId: member.id, address, to }
-  })
 }
 
 export function electionView(election: ElectionEvent): Election {

@@ -245,7 +245,7 @@ export class Follower implements RoleActivity, ReceiverOwner {
 
   #takeStepDown(successorId: number): void {
     this.#parts.ended({
-      code: 'LEADER_LOST',
+      code: 'LEADER_HANDED_OVER',
       reason: `server ${this.leader.id} has stepped down`,
       ...(successorId < 0 ? {} : { designatedLeader: successorId }),
     })

@@ -503,7 +503,7 @@ export class Learner implements ChannelOwner {
         return this.#takeDataHolders(packet)
       case PacketType.stepDown:
         return this.#parts.ended({
-          code: 'LEADER_LOST',
+          code: 'LEADER_HANDED_OVER',
           reason: `server ${this.peerId} has handed over to server ${zxid}`,
           designatedLeader: zxid,
           isTransfer: true,

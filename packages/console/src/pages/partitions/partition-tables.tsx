@@ -19,7 +19,7 @@ type Look = readonly [label: string, tone: Tone]
 
 const looks = new Map<string, Look>([
   ['serving', ['Serving', 'good']],
-  ['degraded', ['A voter is behind', 'warning']],
+  ['degraded', ['Degraded', 'warning']],
   ['unavailable', ['No leader', 'danger']],
   ['changing', ['Moving a replica', 'info']],
   ['retiring', ['Retiring', 'neutral']],
@@ -96,20 +96,19 @@ export function GroupTable({ groups }: { readonly groups: readonly PartitionGrou
   return <Table label="Groups" columns={columns} rows={groups} rowKey={({ id }) => id} />
 }
 
-function Servers({ group: { servers, leaderId, behind } }: { readonly group: PartitionGroup }) {
+function Servers({ group }: { readonly group: PartitionGroup }) {
+  const lookOfServer = (id: number): Look => {
+    if (group.unreachable?.includes(id) === true) return [`${id} unreachable`, 'danger']
+    if (group.behind.includes(id)) return [`${id} behind`, 'warning']
+    return [`${id}`, id === group.leaderId ? 'accent' : 'neutral']
+  }
   return (
     <span class="partition-servers">
-      {servers.map((id) =>
-        behind.includes(id) ? (
-          <Badge key={id} tone="warning">
-            {id} behind
-          </Badge>
-        ) : (
-          <Badge key={id} tone={id === leaderId ? 'accent' : 'neutral'}>
-            {id}
-          </Badge>
-        ),
-      )}
+      {group.servers.map(lookOfServer).map(([label, tone]) => (
+        <Badge key={label} tone={tone}>
+          {label}
+        </Badge>
+      ))}
     </span>
   )
 }

@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks'
 import { Badge } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
-import { Empty } from '../../components/states.tsx'
 import { UserText } from '../../components/user-text.tsx'
 import { formatAgo, formatDateTime, formatDuration, formatTime } from '../../format/format.ts'
 import type { TimelineEvent } from './timeline-events.ts'
@@ -17,14 +16,6 @@ const pageSize = 50
 
 export function EventList({ events, now, onZoom, onUndo }: EventListProps) {
   const [count, setCount] = useState(pageSize)
-  if (events.length === 0) {
-    return (
-      <Empty icon="check" title="Nothing to report">
-        Elections, outages, membership changes, stalls, large deletes and forgotten values appear
-        here as they happen.
-      </Empty>
-    )
-  }
   return (
     <>
       <ol class="events" aria-label="Events">

@@ -1,5 +1,4 @@
 /** One lane per server with its roles over time, below a lane of events. */
-import type { MemberRole } from '@quorate/admin/v1/contract/ensemble'
 import type { RoleSpan, Timeline } from '@quorate/admin/v1/contract/timeline'
 import { useRef } from 'preact/hooks'
 import { useWidth } from '../../components/use-width.ts'
@@ -16,6 +15,11 @@ export interface RoleChartProps {
 }
 
 const labelWidthMin = 92
+const spanLooks = { ...roleLooks, awaited: { label: 'Not seen yet', tone: 'neutral' } }
+
+function stateOf({ role, isBeforeStart }: RoleSpan): keyof typeof spanLooks {
+  return isBeforeStart === true ? 'awaited' : role
+}
 
 export function RoleChart({ timeline, events, shown, isStandalone }: RoleChartProps) {
   const axis = useRef<HTMLDivElement>(null)
@@ -69,7 +73,7 @@ export function RoleChart({ timeline, events, shown, isStandalone }: RoleChartPr
             </span>
           ))}
       </div>
-      <Legend roles={new Set(spans.map(({ role }) => role))} />
+      <Legend states={new Set(spans.map(stateOf))} />
     </div>
   )
 }
@@ -86,15 +90,16 @@ interface SpanProps {
   readonly laneWidth: number
 }
 
-function Span({ span: { role, from, to }, now, shown, laneWidth }: SpanProps) {
-  const { label, tone } = roleLooks[role]
+function Span({ span, now, shown, laneWidth }: SpanProps) {
+  const { from, to } = span
+  const { label, tone } = spanLooks[stateOf(span)]
   const start = percentOf(from, shown)
   const length = percentOf(to ?? now, shown) - start
   const pixels = (length * laneWidth) / 100
   const description = `${label} from ${formatTime(from)} for ${formatDuration((to ?? now) - from)}`
   return (
     <li
-      class={`span span-${role} tone-${tone}${pixels < 12 ? ' span-short' : ''}`}
+      class={`span span-${stateOf(span)} tone-${tone}${pixels < 12 ? ' span-short' : ''}`}
       style={{ left: `${start}%`, width: `${length}%` }}
       title={description}
     >
@@ -104,13 +109,13 @@ function Span({ span: { role, from, to }, now, shown, laneWidth }: SpanProps) {
   )
 }
 
-function Legend({ roles }: { readonly roles: ReadonlySet<MemberRole> }) {
+function Legend({ states }: { readonly states: ReadonlySet<string> }) {
   return (
     <div class="lane-legend" aria-hidden="true">
-      {Object.entries(roleLooks)
-        .filter(([role]) => roles.has(role as MemberRole))
-        .map(([role, { label, tone }]) => (
-          <span key={role}>
+      {Object.entries(spanLooks)
+        .filter(([state]) => states.has(state))
+        .map(([state, { label, tone }]) => (
+          <span key={state}>
             <span class={`dot tone-${tone}`} /> {label}
           </span>
         ))}

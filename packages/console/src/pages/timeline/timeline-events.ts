@@ -1,12 +1,12 @@
 /** Turns a timeline into one list of events with a description each. */
 import type {
-  Election,
   ForgottenSubtree,
   LargeDelete,
   MembershipChange,
   RoleSpan,
   Stall,
   Timeline,
+  TimelineElection,
 } from '@quorate/admin/v1/contract/timeline'
 import type { Tone } from '../../components/badge.tsx'
 import { formatPlural } from '../../format/format.ts'
@@ -41,27 +41,35 @@ export function addressAt(
 type Label = (id: number) => string
 
 /** @returns the events, newest first */
-export function eventsOf(timeline: Timeline): readonly TimelineEvent[] {
+export function eventsOf(timeline: Timeline, isStandalone = false): readonly TimelineEvent[] {
+  const { members = [] } = timeline
   const labelAt = (at: number) => (id: number) => {
     const address = addressAt(timeline, id, at)
     return address === undefined ? `${id}` : `${id} (${address})`
   }
+  const serverAt = (id: number, at: number) =>
+    isStandalone ? 'This server' : `Server ${labelAt(at)(id)}`
   return [
     ...timeline.elections.map((it, index) => electionEvent(it, index, labelAt(it.startedAt))),
     ...timeline.membershipChanges.map((it) => membershipEvent(it, labelAt(it.at))),
-    ...timeline.roles.filter(isOutage).map((it) => outageEvent(it, labelAt(it.from))),
-    ...timeline.stalls.map(stallEvent),
+    ...timeline.roles.flatMap((it) => absenceEvent(it, timeline.now, labelAt(it.from))),
+    ...members.flatMap(({ id, startedAt: at }) =>
+      at === null ? [] : startEvent(id, at, serverAt(id, at)),
+    ),
+    ...members.flatMap(({ id, stalls }) =>
+      stalls.map((it) => stallEvent(it, serverAt(id, it.startedAt))),
+    ),
     ...(timeline.deletes ?? []).map(deleteEvent),
     ...(timeline.forgotten ?? []).map(forgetEvent),
   ].toSorted((a, b) => b.at - a.at)
 }
 
-function electionEvent(election: Election, index: number, label: Label): TimelineEvent {
+function electionEvent(election: TimelineElection, index: number, label: Label): TimelineEvent {
   return {
     key: `election ${election.startedAt} ${index}`,
     at: election.startedAt,
     durationMs: election.durationMs,
-    kind: 'Election',
+    kind: election.serverId === undefined ? 'Election' : 'Reconnect',
     tone: election.durationMs === null ? 'warning' : 'accent',
     title: electionTitle(election, label),
     detail: election.reason.charAt(0).toUpperCase() + election.reason.slice(1),
@@ -69,13 +77,13 @@ function electionEvent(election: Election, index: number, label: Label): Timelin
   }
 }
 
-function electionTitle(election: Election, label: Label): string {
-  const { durationMs, leaderId, epoch, previousLeaderId, previousEpoch } = election
-  if (durationMs === null) return 'Looking for a leader'
-  if (leaderId === null) return 'This server is serving again'
-  const inEpoch = epoch === null ? '' : ` in epoch ${epoch}`
-  if (epoch !== null && epoch === previousEpoch)
-    return `This server rejoined server ${label(leaderId)}${inEpoch}`
+function electionTitle(election: TimelineElection, label: Label): string {
+  const { serverId, leaderId, epoch, previousLeaderId } = election
+  const server = serverId === undefined ? undefined : `Server ${label(serverId)}`
+  if (leaderId === null)
+    return server ? `${server} is looking for a leader` : 'Looking for a leader'
+  const inEpoch = ` in epoch ${epoch}`
+  if (server) return `${server} rejoined server ${label(leaderId)}${inEpoch}`
   if (previousLeaderId === null) return `Server ${label(leaderId)} leads${inEpoch}`
   return previousLeaderId === leaderId
     ? `Server ${label(leaderId)} was elected again${inEpoch}`
@@ -101,27 +109,25 @@ function membershipEvent(
   }
 }
 
-function isOutage(
-  { serverId, role, from, to }: RoleSpan,
-  _: number,
-  all: readonly RoleSpan[],
-): boolean {
-  if (role !== 'unreachable') return false
-  const hasRun = all.some(
-    (it) => it.serverId === serverId && it.from < from && it.role !== 'unknown',
-  )
-  return hasRun || (to ?? Infinity) - from > startupMsMax
-}
-
-function outageEvent({ serverId, from, to }: RoleSpan, label: Label): TimelineEvent {
-  return {
+function absenceEvent(span: RoleSpan, now: number, label: Label): TimelineEvent | [] {
+  const { serverId, role, from, to, isBeforeStart = false } = span
+  if (role !== 'unreachable') return []
+  const server = `Server ${label(serverId)}`
+  const event = {
     key: `outage ${from} ${serverId}`,
     at: from,
     durationMs: to === null ? null : to - from,
-    kind: 'Outage',
-    tone: 'danger',
-    title: `Server ${label(serverId)} ${to === null ? 'is' : 'was'} unreachable`,
   }
+  if (!isBeforeStart) {
+    const title = `${server} ${to === null ? 'is' : 'was'} unreachable`
+    return { ...event, kind: 'Outage', tone: 'danger', title }
+  }
+  if (to !== null || now - from <= startupMsMax) return []
+  return { ...event, kind: 'Waiting', tone: 'warning', title: `${server} has not been seen yet` }
+}
+
+function startEvent(id: number, at: number, server: string): TimelineEvent {
+  return { key: `start ${id}`, at, kind: 'Start', tone: 'neutral', title: `${server} started` }
 }
 
 function deleteEvent(deleted: LargeDelete): TimelineEvent {
@@ -144,13 +150,16 @@ function forgetEvent({ at, zxid, path, isExact }: ForgottenSubtree, index: numbe
   }
 }
 
-function stallEvent({ kind, startedAt, durationMs }: Stall): TimelineEvent {
+function stallEvent({ kind, startedAt, durationMs }: Stall, server: string): TimelineEvent {
   return {
-    key: `stall ${startedAt} ${kind}`,
+    key: `stall ${startedAt} ${kind} ${server}`,
     at: startedAt,
     durationMs,
     kind: 'Stall',
     tone: 'warning',
-    title: kind === 'fsync' ? 'An fsync of the transaction log was slow' : 'The event loop stalled',
+    title:
+      kind === 'fsync'
+        ? `${server} had a slow fsync of its transaction log`
+        : `${server} had a stall of its event loop`,
   }
 }

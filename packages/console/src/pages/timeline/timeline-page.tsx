@@ -10,7 +10,7 @@ import { Card } from '../../components/card.tsx'
 import { Page } from '../../components/page.tsx'
 import { Segmented } from '../../components/segmented.tsx'
 import { Loaded, Notice } from '../../components/states.tsx'
-import { formatDateTime } from '../../format/format.ts'
+import { formatDateTime, formatServers } from '../../format/format.ts'
 import { EventList } from './event-list.tsx'
 import { RoleChart } from './role-chart.tsx'
 import { latestWindow, type TimeWindow, windowAround } from './time-window.ts'
@@ -28,11 +28,26 @@ export function TimelinePage() {
   const timeline = useResource('GET /v1/timeline', { refreshMs: 1_000 })
   const description =
     timeline.data &&
-    `The roles and outages of all servers, and what happened on this one since ${formatDateTime(timeline.data.since)}.`
+    `What the servers have recorded since ${formatDateTime(startOf(timeline.data))}. A server loses its own record when it restarts.`
   return (
     <Page title="Timeline" description={description}>
       <Loaded resource={timeline}>{(data) => <TimelineEvents timeline={data} />}</Loaded>
     </Page>
+  )
+}
+
+function startOf({ since, roles }: Timeline): number {
+  return Math.min(since, roles[0]?.from ?? Infinity)
+}
+
+function MissingRecords({ members = [] }: Pick<Timeline, 'members'>) {
+  const ids = members.filter(({ problem }) => problem !== null).map(({ id }) => id)
+  if (ids.length === 0) return null
+  return (
+    <Notice>
+      Events of {formatServers(ids).toLowerCase()} may be missing. A server reports none while it is
+      unreachable, or if it runs Apache ZooKeeper or an earlier release.
+    </Notice>
   )
 }
 
@@ -41,8 +56,8 @@ function TimelineEvents({ timeline }: { readonly timeline: Timeline }) {
   const [zoom, setZoom] = useState<TimeWindow>()
   // The dialog outlives its event, which the undo's own writes can push out of the history.
   const [undone, setUndone] = useState<TimelineEvent['deleted']>()
-  const events = eventsOf(timeline)
-  const since = Math.min(timeline.since, timeline.roles[0]?.from ?? Infinity)
+  const isStandalone = ensemble.value.data?.engine === 'standalone'
+  const events = eventsOf(timeline, isStandalone)
   const zoomTo = ({ at, durationMs = 0 }: TimelineEvent): void => {
     setZoom(windowAround(at, durationMs ?? timeline.now - at))
     scrollTo(0, 0)
@@ -57,12 +72,13 @@ function TimelineEvents({ timeline }: { readonly timeline: Timeline }) {
     )
   return (
     <>
+      <MissingRecords members={timeline.members} />
       <Card title="Roles" actions={actions}>
         <RoleChart
           timeline={timeline}
           events={events}
-          shown={zoom ?? latestWindow(since, timeline.now, rangeMs)}
-          isStandalone={ensemble.value.data?.engine === 'standalone'}
+          shown={zoom ?? latestWindow(startOf(timeline), timeline.now, rangeMs)}
+          isStandalone={isStandalone}
         />
       </Card>
       {timeline.needsLogin === true && (

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Election, Timeline } from '@quorate/admin/v1/contract/timeline'
+import type { Timeline, TimelineElection } from '@quorate/admin/v1/contract/timeline'
 import { eventsOf } from '../../../src/pages/timeline/timeline-events.ts'
 
 const empty: Timeline = {
@@ -11,8 +11,9 @@ const empty: Timeline = {
   elections: [],
   membershipChanges: [],
   stalls: [],
+  members: [],
 }
-const election: Election = {
+const election: TimelineElection = {
   startedAt: 1_000,
   durationMs: 200,
   cause: 'LEADER_LOST',
@@ -23,19 +24,24 @@ const election: Election = {
   epoch: 2,
 }
 
-function titleOf(changes: Partial<Election>): string {
+function titleOf(changes: Partial<TimelineElection>): string {
   return eventsOf({ ...empty, elections: [{ ...election, ...changes }] })[0].title
 }
 
 test('an election is described by its outcome', () => {
   assert.equal(titleOf({}), 'Server 2 took over from server 3 in epoch 2')
   assert.equal(titleOf({ leaderId: 3 }), 'Server 3 was elected again in epoch 2')
-  assert.equal(titleOf({ leaderId: 3, epoch: 1 }), 'This server rejoined server 3 in epoch 1')
+  assert.equal(
+    titleOf({ serverId: 1, leaderId: 3, epoch: 1 }),
+    'Server 1 rejoined server 3 in epoch 1',
+  )
   assert.equal(
     titleOf({ previousLeaderId: null, previousEpoch: null }),
     'Server 2 leads in epoch 2',
   )
-  assert.equal(titleOf({ durationMs: null, leaderId: null, epoch: null }), 'Looking for a leader')
+  const open = { durationMs: null, leaderId: null, epoch: null }
+  assert.equal(titleOf(open), 'Looking for a leader')
+  assert.equal(titleOf({ ...open, serverId: 1 }), 'Server 1 is looking for a leader')
 })
 
 test('events of all kinds are merged, newest first', () => {
@@ -47,7 +53,14 @@ test('events of all kinds are merged, newest first', () => {
       { serverId: 3, role: 'unreachable', from: 2_000, to: null },
     ],
     membershipChanges: [{ at: 3_000, version: '0x2', added: [4], removed: [3], changed: [] }],
-    stalls: [{ kind: 'event-loop', startedAt: 500, durationMs: 400 }],
+    members: [
+      {
+        id: 2,
+        startedAt: 0,
+        problem: null,
+        stalls: [{ kind: 'event-loop', startedAt: 500, durationMs: 400 }],
+      },
+    ],
   })
   assert.deepEqual(
     events.map(({ title, durationMs }) => [title, durationMs]),
@@ -55,19 +68,22 @@ test('events of all kinds are merged, newest first', () => {
       ['Server 4 was added. Server 3 was removed', undefined],
       ['Server 3 is unreachable', null],
       ['Server 2 took over from server 3 in epoch 2', 200],
-      ['The event loop stalled', 400],
+      ['Server 2 had a stall of its event loop', 400],
+      ['Server 2 started', undefined],
     ],
   )
 })
 
-test('a server that starts a little after the others has had no outage', () => {
+test('a server that has not started yet has had no outage', () => {
+  const awaited = { role: 'unreachable', from: 0, to: null, isBeforeStart: true } as const
   const roles = [
-    { serverId: 2, role: 'unreachable', from: 0, to: 900 },
-    { serverId: 3, role: 'unreachable', from: 0, to: 60_000 },
-  ] as const
+    { ...awaited, serverId: 1, from: 59_000 },
+    { ...awaited, serverId: 2, to: 50_000 },
+    { ...awaited, serverId: 3 },
+  ]
   assert.deepEqual(
-    eventsOf({ ...empty, roles: [...roles] }).map(({ title }) => title),
-    ['Server 3 was unreachable'],
+    eventsOf({ ...empty, now: 60_000, roles }).map(({ title, tone }) => [title, tone]),
+    [['Server 3 has not been seen yet', 'warning']],
   )
 })
 

@@ -82,7 +82,8 @@ function statusOf(parts: MemberQueryParts): GroupStatus {
   const members = [...(membership?.memberById.values() ?? [{ id: serverId, isVoter: true }])]
   const isServing = parts.service() !== undefined
   const isLeading = isServing && replica.state === 'leading'
-  const caughtUp = (engine?.learners ?? []).filter(({ isCaughtUp }) => isCaughtUp)
+  const learners = engine?.learners ?? []
+  const caughtUp = learners.filter(({ isCaughtUp }) => isCaughtUp)
   const own = engine?.isLogStalled === true ? [] : [serverId]
   return {
     serverId,
@@ -94,6 +95,7 @@ function statusOf(parts: MemberQueryParts): GroupStatus {
     voters: members.filter(({ isVoter }) => isVoter).map(({ id }) => id),
     observers: members.filter(({ isVoter }) => !isVoter).map(({ id }) => id),
     caughtUp: isLeading ? [...own, ...caughtUp.map((learner) => learner.serverId)] : [],
+    connected: isLeading ? [serverId, ...learners.map((learner) => learner.serverId)] : [],
     nodeCount: tree.znodes.count,
     ephemeralCount: tree.ephemeralCount,
     watchCount: tree.watches.watchCount,

@@ -38,7 +38,7 @@ export function diagnosisFeature(
     diagnosis: records,
     partitions: core.partitions,
     questions: ensemble?.questions,
-    profile: () => profileOf(core, memory),
+    profile: () => profileOf(core, memory, records.startedAtMs),
     lagReported: () => core.progress.lagReported(),
   })
   return {

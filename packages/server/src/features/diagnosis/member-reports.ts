@@ -23,6 +23,7 @@ import { type SurveyedPartitions, surveySessions } from './access-survey.ts'
 import type { LoadSamples, LoadSample } from './load-samples.ts'
 import type { RolePeriod } from './role-periods.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
+import type { EventReport } from './server-events.ts'
 import type { ServerProfile } from './server-profile.ts'
 import { lastConnectionOf } from './session-records.ts'
 import {
@@ -76,7 +77,11 @@ interface MemberAnswers {
   }
   readonly 'watch-counts': WatchCounts
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
-  readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
+  readonly roles: {
+    readonly nowMs: number
+    readonly periods: readonly RolePeriod[]
+    readonly events: EventReport
+  }
   readonly traffic: TrafficReport
   readonly refusals: RefusalReport
   readonly forgotten: ForgetReport
@@ -262,9 +267,18 @@ export class MemberReports {
 
   #roles(): MemberAnswers['roles'] {
     const nowMs = monotonicMs()
-    const periods = this.#parts.diagnosis.roles.periods(nowMs)
-    const known = periods.filter(({ role }) => role !== 'unknown')
-    return { nowMs, periods: known.toSorted((a, b) => a.fromMs - b.fromMs).slice(-periodsMax) }
+    const { roles, events, startedAtMs } = this.#parts.diagnosis
+    const known = roles.periods(nowMs).filter(({ role }) => role !== 'unknown')
+    return {
+      nowMs,
+      periods: known.toSorted((a, b) => a.fromMs - b.fromMs).slice(-periodsMax),
+      events: {
+        startedAtMs,
+        elections: events.elections(),
+        membershipChanges: events.membershipChanges(),
+        stalls: events.stalls(),
+      },
+    }
   }
 
   #sessions(after: bigint, limit: number): MemberAnswers['sessions'] {

@@ -1,6 +1,6 @@
 /** A bounded record of what happened to this server. Each kind has its own limit. Times are on the monotonic clock. */
-import type { Member } from '@quorate/consensus/quorum/member'
 import type { Membership } from '@quorate/consensus/quorum/membership'
+import { shownAddressOf } from '@quorate/consensus/quorum/server-label'
 import { formatServerLine } from '@quorate/consensus/quorum/server-line'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { Recent } from '../../monitoring/recent.ts'
@@ -16,9 +16,9 @@ export interface ElectionEvent {
   /** A log code, STARTUP or UNKNOWN. */
   readonly cause: string
   readonly reason: string
-  readonly previous: Leadership | undefined
+  readonly previous?: Leadership | undefined
   /** Undefined until the member serves again. */
-  readonly result: (Leadership & { readonly atMs: number }) | undefined
+  readonly result?: (Leadership & { readonly atMs: number }) | undefined
 }
 
 export interface StallEvent {
@@ -33,13 +33,25 @@ export interface MembershipEvent {
   readonly added: readonly number[]
   readonly removed: readonly number[]
   readonly changed: readonly number[]
-  /** The removed and changed members, as they were before. */
-  readonly previous?: readonly Member[]
+  /** The addresses that the removed and changed members had before. */
+  readonly previous: readonly MemberAddress[]
+}
+
+interface MemberAddress {
+  readonly serverId: number
+  readonly address: string
 }
 
 export interface EventWindow {
   readonly elections: readonly ElectionEvent[]
   readonly stalls: readonly StallEvent[]
+}
+
+/** The whole record, as a member sends it to the others. */
+export interface EventReport extends EventWindow {
+  /** When the server started, and the record with it. */
+  readonly startedAtMs: number
+  readonly membershipChanges: readonly MembershipEvent[]
 }
 
 type Cause = Pick<ElectionEvent, 'cause' | 'reason'>
@@ -125,7 +137,9 @@ export class ServerEvents {
     const changed = [...is.keys()].filter(
       (id) => was.has(id) && formatServerLine(was.get(id)!) !== formatServerLine(is.get(id)!),
     )
-    const previous = [...removed, ...changed].map((id) => was.get(id)!)
+    const previous = addressesOf(before).filter(({ serverId }) =>
+      [...removed, ...changed].includes(serverId),
+    )
     if (added.length + removed.length + changed.length > 0)
       this.#membershipChanges.add({
         atMs,
@@ -136,6 +150,13 @@ export class ServerEvents {
         previous,
       })
   }
+}
+
+export function addressesOf(membership: Membership | undefined): MemberAddress[] {
+  return [...(membership?.memberById.values() ?? [])].flatMap((member) => {
+    const address = shownAddressOf(member)
+    return address === undefined ? [] : { serverId: member.id, address }
+  })
 }
 
 /** How much of a period the stalls cover. The stalls must not overlap each other. */

@@ -1,6 +1,7 @@
 /** What a server says about itself on its page of the console. */
 import { hostname } from 'node:os'
 import type { ServerCore } from '../../core/server-core.ts'
+import { monotonicMs } from '../../event-loop/timers.ts'
 import type { RecentWarning } from '../../logging/recent-warnings.ts'
 import { ServerLog } from '../../logging/server-log.ts'
 import { buildVersion } from '../../monitoring/server-version.ts'
@@ -10,6 +11,7 @@ export interface ServerProfile {
   readonly version: string
   readonly hostName: string
   readonly runtime: string
+  /** Since the server started. ZooKeeper's metric `uptime` differs: it starts again with each term. */
   readonly uptimeMs: number
   readonly memory: {
     readonly usedBytes: number
@@ -37,7 +39,11 @@ export interface ServerProfile {
 /** The list of all keys must fit in one answer between members. */
 const valueLengthMax = 1_000
 
-export async function profileOf(core: ServerCore, memory: MemoryView): Promise<ServerProfile> {
+export async function profileOf(
+  core: ServerCore,
+  memory: MemoryView,
+  startedAtMs: number,
+): Promise<ServerProfile> {
   const { config, inspection, health, unlimitedLog: log } = core
   const sizes = await inspection.measureDirectories()
   const { volumes } = core.files.space
@@ -50,7 +56,7 @@ export async function profileOf(core: ServerCore, memory: MemoryView): Promise<S
     version: buildVersion,
     hostName: hostname(),
     runtime: `Node.js ${process.versions.node} on ${process.platform} ${process.arch}`,
-    uptimeMs: inspection.uptimeMs,
+    uptimeMs: monotonicMs() - startedAtMs,
     memory: {
       usedBytes: memory.usedBytes,
       budgetBytes: memory.budgetBytes,
