@@ -130,6 +130,20 @@ test('the undo brings back thousands of nodes after a client has created their p
   assert.equal(await zk.allChildrenNumber('/many'), 2_000)
 })
 
+test('a delete that ends after its dialog was closed offers the undo, and leaves the page alone', async () => {
+  await zk.create('/slow')
+  const page = await open('tree?path=/slow')
+  const released = Promise.withResolvers<void>()
+  await page.route(/v1\/node.*recursive/, (route) => released.promise.then(() => route.continue()))
+  await button(page, 'Delete').click()
+  await button(page.getByRole('dialog'), 'Delete').click()
+  await page.keyboard.press('Escape')
+  await goTo(page, '/zookeeper')
+  released.resolve()
+  await button(page, 'Undo').waitFor()
+  assert.match(page.url(), /path=\/zookeeper$/)
+})
+
 test("a deleted node's page offers the undo, or says why it cannot work", async () => {
   await fill('/gone/part', 2)
   await zk.delete('/gone', { recursive: true })

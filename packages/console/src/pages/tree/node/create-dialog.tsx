@@ -11,6 +11,7 @@ import { UserText } from '../../../components/user-text.tsx'
 import { visibleText } from '../../../format/visible-text.ts'
 import { isMasked, permissions } from '../acl/acl-rules.ts'
 import { childPath } from '../paths.ts'
+import { useClosing } from '../subtree/use-closing.ts'
 import { checkValue, ValueInput } from '../value/value-input.tsx'
 import { valueOf, type ValueText } from '../value/value-text.ts'
 
@@ -30,6 +31,7 @@ export function CreateDialog({ parent, parentAcl, onCreated, onClose }: CreateDi
   const [access, setAccess] = useState([...acls.keys()][0]!)
   const [content, setContent] = useState<ValueText>({ format: 'text', text: '', lineEnding: '\n' })
   const write = useWrite(() => undefined)
+  const { signal: closed } = useClosing()
   const { bytes } = checkValue(content)
   const path = childPath(parent, name)
   const sequential = kind === 'Sequential'
@@ -49,6 +51,8 @@ export function CreateDialog({ parent, parentAcl, onCreated, onClose }: CreateDi
         body,
       })
       toast(`Created ${visibleText(created.path)}`)
+      // The user may have gone on to other work while the request was in flight.
+      if (closed.aborted) return
       onClose()
       onCreated(created.path)
     })

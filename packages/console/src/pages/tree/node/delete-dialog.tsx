@@ -11,6 +11,7 @@ import { toast } from '../../../components/toast.tsx'
 import { useWrite, WriteError } from '../../../components/use-write.tsx'
 import { UserText } from '../../../components/user-text.tsx'
 import { formatCount, formatPlural } from '../../../format/format.ts'
+import { useClosing } from '../subtree/use-closing.ts'
 
 const descendantsMax = 10_000
 
@@ -26,6 +27,7 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
   const { path, stat, descendantCount } = node
   const [typed, setTyped] = useState('')
   const write = useWrite(reload)
+  const { signal: closed } = useClosing()
   const recursive = descendantCount > 0
   const isEphemeral = stat.ephemeralOwner !== null
   const isTooLarge = descendantCount > descendantsMax
@@ -40,6 +42,8 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
       const undo = { label: 'Undo', run: () => navigate('tree', { path, undo: czxid }) }
       if (isEphemeral) toast('Deleted an ephemeral node. Only its client can create it again.')
       else toast(`Deleted ${formatPlural(deletedCount, 'node')}`, undo)
+      // The user may have gone on to other work while the request was in flight.
+      if (closed.aborted) return
       onClose()
       onDeleted()
     })
