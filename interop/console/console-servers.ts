@@ -46,6 +46,7 @@ export interface LocalEnsemble {
   readonly members: readonly Member[]
   /** The password of the administrator, `admin`. */
   readonly password: string
+  readonly passwordFile: string
   readonly connectString: string
   readonly stop: () => Promise<void>
 }
@@ -69,10 +70,12 @@ export async function startLocalEnsemble(args: readonly string[] = []): Promise<
       }),
     )
     await Promise.all(members.map(({ url }) => untilReady(url)))
-    const password = readFileSync(join(directory, 'data/admin-password'), 'utf8').trim()
+    const passwordFile = join(directory, 'data/admin-password')
+    const password = readFileSync(passwordFile, 'utf8').trim()
     return {
       members,
       password,
+      passwordFile,
       connectString: /^connection string: (\S+)/m.exec(output)![1]!,
       stop,
     }

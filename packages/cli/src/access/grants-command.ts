@@ -1,4 +1,5 @@
 /** `quorate grants` and its subcommands. */
+import { withStraysNamed } from '@quorate/admin/v1/client/stray-characters'
 import type {
   AccessMode,
   AccessReport,
@@ -29,7 +30,9 @@ const list = subcommand({
   example: '--server zk1:2181',
   async run(call) {
     const { mode, grants } = await callApi(call.server, 'GET /v1/access')
-    const rows = grants.map(({ subject, path, allow }) => [subject, path, allow])
+    const rows = grants.map(({ subject, path, allow }) =>
+      [subject, path, allow].map(withStraysNamed),
+    )
     const table = alignedLines([['SUBJECT', 'PATH', 'ALLOW'], ...rows])
     const lines = rows.length > 0 ? table : ['There are no grants.']
     print(call, { mode, grants }, [...lines, '', meaningByMode[mode]])

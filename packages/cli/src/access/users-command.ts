@@ -1,4 +1,5 @@
 /** `quorate users` and its subcommands. */
+import { withStraysNamed } from '@quorate/admin/v1/client/stray-characters'
 import { fstatSync, rmSync } from 'node:fs'
 import type { AccessRequest } from '@quorate/admin/v1/client/access-change'
 import type { ApiError } from '@quorate/admin/v1/client/api-error'
@@ -52,7 +53,9 @@ const list = subcommand({
     const head = ['USER', 'ROLES', 'OLD PASSWORD UNTIL']
     print(call, { users, revocations }, [
       ...(rows.length > 0 ? alignedLines([head, ...rows]) : ['There are no users.']),
-      ...(revocations.length > 0 ? ['', 'REVOKED', ...revocations.map(printableText)] : []),
+      ...(revocations.length > 0
+        ? ['', 'REVOKED', ...revocations.map(withStraysNamed).map(printableText)]
+        : []),
     ])
   },
 })

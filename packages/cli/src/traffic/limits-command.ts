@@ -1,4 +1,5 @@
 /** `quorate limits`, and its subcommands `list`, `set` and `remove`. */
+import { withStraysNamed } from '@quorate/admin/v1/client/stray-characters'
 import type { LimitInUse, LimitSetting, LimitSubject } from '@quorate/admin/v1/contract/traffic'
 import { counted } from '@quorate/protocol/platform/message-parts'
 import { printableJson } from '@quorate/log/tools/printable-text'
@@ -141,13 +142,18 @@ Superusers and the servers' own sessions are exempt.`,
   async ({ target, limit: typed }, messages) => {
     const server = await adminServerOf(target, messages)
     const limit = resolved(typed, server, messages)
-    const { warning } = await callApi(server, 'PUT /v1/limits', { body: limit })
+    const { warning, replaced } = await callApi(server, 'PUT /v1/limits', { body: limit })
     const scope = limit.isReportOnly
       ? 'It only reports.'
       : 'Each server enforces it on its own clients.'
     messages.say(
       `Set the limit of ${limit.kind} ${limit.subject}: ${measuresText(limit)}. ${scope}`,
     )
+    const dropped = replaced && measuresText(replaced, (measure) => limit[measure] === undefined)
+    if (dropped)
+      messages.warn(
+        `This replaces the earlier limit, and ends its ${dropped}. To keep that, set all measures in one command.`,
+      )
     if (warning !== undefined) messages.warn(warning)
   },
 )
@@ -189,27 +195,28 @@ export const run: Command = defineListingGroup({
 function cellsOf(limit: LimitInUse): Cell[] {
   return [
     limit.kind,
-    limit.subject,
+    withStraysNamed(limit.subject),
     measuresText(limit),
     limit.isReportOnly ? 'report' : 'enforce',
     ...[limit.matchedPerSecond, limit.delayedPerSecond, limit.refusedPerSecond].map(rateText),
   ]
 }
 
-function measuresText({
-  requestsPerSecond,
-  bytesPerSecond,
-  sessions,
-  watches,
-  valueBytes,
-}: LimitSetting): string {
-  return [
-    requestsPerSecond !== undefined && `${requestsPerSecond} requests/s`,
-    bytesPerSecond !== undefined && `${sizeText(bytesPerSecond)}/s`,
-    sessions !== undefined && counted(sessions, 'session'),
-    watches !== undefined && `${watches} watches/session`,
-    valueBytes !== undefined && `${sizeText(valueBytes)}/value`,
-  ]
-    .filter(Boolean)
+const textByMeasure = {
+  requestsPerSecond: (amount: number) => `${amount} requests/s`,
+  bytesPerSecond: (amount: number) => `${sizeText(amount)}/s`,
+  sessions: (amount: number) => counted(amount, 'session'),
+  watches: (amount: number) => `${amount} watches/session`,
+  valueBytes: (amount: number) => `${sizeText(amount)}/value`,
+}
+type Measure = keyof typeof textByMeasure
+
+function measuresText(
+  limit: LimitSetting,
+  isWanted: (measure: Measure) => boolean = () => true,
+): string {
+  return (Object.keys(textByMeasure) as Measure[])
+    .filter((measure) => limit[measure] !== undefined && isWanted(measure))
+    .map((measure) => textByMeasure[measure](limit[measure]!))
     .join(', ')
 }

@@ -129,6 +129,21 @@ it('removes a user with its grants, and ends its sessions on all members', async
   assert.match(await outcome('users restore jobs'), /^0 .*accepts any password/s)
 })
 
+it('says that a read grant replaces a write grant', async () => {
+  assert.doesNotMatch(await outcome('grants add everyone /open --allow write'), /replaces/)
+  assert.match(await outcome('grants add everyone /open --allow read'), /^0 .*replaces the write/s)
+  assert.match(await outcome('grants remove everyone /open'), /^0 /)
+})
+
+it('grants a name that ends in a space only if a node has it, and shows the space', async () => {
+  const add = () => outcome('grants add --allow read everyone', '/spaced /new')
+  assert.match(await add(), /^1 .*\/spaced‹SPACE› does not exist.*ACCESS_INVALID/)
+  await (await login('admin:secret', asked)).create('/spaced ', '')
+  assert.match(await add(), /^0 /)
+  assert.match(await outcome('grants'), /everyone +\/spaced‹SPACE›\/new +read/)
+  assert.match(await outcome('grants remove everyone', '/spaced /new'), /^0 /)
+})
+
 it('explains mistakes', async () => {
   assert.match(await outcome('users revoke', 'x509:CN=a, O=b'), /^0 .*matched literally/s)
   assert.match(await outcome('users add app'), /^1 quorate users add: .*USER_EXISTS/)

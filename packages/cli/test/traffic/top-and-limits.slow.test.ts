@@ -68,7 +68,10 @@ it('sets, replaces, lists and removes a limit, which another member applies', as
     await outcome('set', '--requests', '5', '--report-only', ...subject),
     /^0 .*5 requests\/s\. It only reports/,
   )
-  assert.match(await outcome('set', '--value-size', '1KB', ...subject), /^0 /)
+  assert.match(
+    await outcome('set', '--value-size', '1KB', ...subject),
+    /^0 .*replaces the earlier limit, and ends its 5 requests\/s\./s,
+  )
   await underLoad(
     limits,
     administrator,
@@ -115,6 +118,10 @@ it('keeps every limit that is set concurrently through different members', async
 
 it('refuses invalid limits, and changes by other users', async () => {
   const rate = ['--requests', '1']
+  assert.match(
+    await outcome('set', '--path', '/private ', ...rate, ...administrator),
+    /^1 .*\/private‹SPACE› does not exist.*LIMIT_INVALID/,
+  )
   assert.match(
     await outcome('set', '--path', '/a', ...rate, ...anonymous),
     /^1 .*--digest-user.*AUTHENTICATION_REQUIRED/,

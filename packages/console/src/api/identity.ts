@@ -3,11 +3,16 @@ import { batch, computed, effect, signal } from '@preact/signals'
 import { ApiError } from '@quorate/admin/v1/client/api-error'
 import type { WhoAmI } from '@quorate/admin/v1/contract/identity'
 import { generation, invalidate } from './connection.ts'
-import { authorization as signedIn, basicAuthorization, setAuthorization } from './credentials.ts'
+import {
+  authorization as signedIn,
+  basicAuthorization,
+  setAuthorization,
+  userOf,
+} from './credentials.ts'
 import { poll } from './poll.ts'
 import { request } from './request.ts'
 
-const retryMs = 3_000
+const refreshMs = 3_000
 
 /** Undefined until the server has answered, and if it requires a sign-in. */
 export const identity = signal<WhoAmI>()
@@ -17,6 +22,8 @@ export const isReadOnly = computed(() => identity.value?.isReadOnly ?? false)
 export const mayAdminister = computed(
   () => identity.value?.isAdministrator === true && !isReadOnly.value,
 )
+/** Why the console has signed the user out. It stays until the next sign-in, or until it is dismissed. */
+export const signOutReason = signal<string>()
 export const isSignInOpen = signal(false)
 
 export function openSignIn(): void {
@@ -37,6 +44,7 @@ export async function signIn(
     setAuthorization(authorization, survivesReload)
     identity.value = answer
     refusal.value = undefined
+    signOutReason.value = undefined
     invalidate()
   })
 }
@@ -49,7 +57,7 @@ export function signOut(): void {
   })
 }
 
-/** Reads the identity after each reconnection, sign-in and sign-out. It asks again until the server has answered, and while grants or a revocation can change the answer. */
+/** Follows the identity, which a new password, a revocation or a grant can change at any time. */
 export function trackIdentity(): () => void {
   return effect(() => {
     void generation.value
@@ -57,19 +65,26 @@ export function trackIdentity(): () => void {
       try {
         const answer = await request('GET /v1/whoami', { signal: aborted })
         refusal.value = undefined
-        if (answer.isAdministrator || (answer.grants ?? signedIn.peek()) === undefined) stop()
-        // The administrator's password has been replaced since the sign-in.
-        if (answer.isPasswordWrong) signOut()
+        if (answer.isPasswordWrong) endSignIn(true)
         else if (JSON.stringify(answer) !== JSON.stringify(identity.peek())) identity.value = answer
       } catch (error) {
         if (!(error instanceof ApiError) || error.status !== 401) return
-        identity.value = undefined
+        if (signedIn.peek() !== undefined)
+          return endSignIn(identity.peek()?.isAdministrator === true)
         stop()
-        // The user is revoked, or its password has ended.
-        if (signedIn.peek() !== undefined) signOut()
-        else refusal.value = error.message
+        identity.value = undefined
+        refusal.value = error.message
       }
-    }, retryMs)
+    }, refreshMs)
     return stop
   })
+}
+
+/** The server does not say why it refuses a stored user, because that would help to guess names. */
+function endSignIn(isAdministrator: boolean): void {
+  const user = userOf(signedIn.peek()!)
+  signOutReason.value = isAdministrator
+    ? `The password of ${user} has been replaced.`
+    : `The user ${user} has been removed or revoked, or its password has changed.`
+  signOut()
 }

@@ -1,4 +1,4 @@
-/** The user's name in the top bar, and the sign-in dialog. */
+/** The user's name in the top bar, the sign-in dialog, and the notice of an unwanted sign-out. */
 import { authorization, userOf } from '../api/credentials.ts'
 import {
   identity,
@@ -7,11 +7,14 @@ import {
   openSignIn,
   refusal,
   signOut,
+  signOutReason,
 } from '../api/identity.ts'
 import { Badge } from '../components/badge.tsx'
 import { Button } from '../components/button.tsx'
 import { Dialog } from '../components/dialog.tsx'
 import { Icon } from '../components/icon.tsx'
+import { Notice } from '../components/states.tsx'
+import { UserText } from '../components/user-text.tsx'
 import { SignInForm } from './sign-in-form.tsx'
 
 export function Account() {
@@ -34,6 +37,21 @@ export function Account() {
       </Button>
       {isSignInOpen.value && <SignInDialog />}
     </>
+  )
+}
+
+export function SignOutNotice() {
+  if (signOutReason.value === undefined) return null
+  return (
+    <div class="sign-out-banner">
+      <Notice tone="warning" title="You have been signed out">
+        <div class="row">
+          <UserText text={signOutReason.value} />
+          {refusal.value === undefined && <Button onClick={openSignIn}>Sign in again</Button>}
+          <Button onClick={() => (signOutReason.value = undefined)}>Dismiss</Button>
+        </div>
+      </Notice>
+    </div>
   )
 }
 

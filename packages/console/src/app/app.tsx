@@ -7,7 +7,7 @@ import { Button } from '../components/button.tsx'
 import { Icon } from '../components/icon.tsx'
 import { Toasts } from '../components/toast.tsx'
 import { type PageEntry, pages } from '../pages/pages.ts'
-import { Account } from './account.tsx'
+import { Account, SignOutNotice } from './account.tsx'
 import { CurrentPage } from './current-page.tsx'
 import { href, route } from './router.ts'
 import { ConnectionBanner, ServerStatus } from './server-status.tsx'
@@ -63,6 +63,7 @@ export function App() {
       <Navigation current={page} />
       <main ref={main} tabIndex={-1}>
         <ConnectionBanner />
+        <SignOutNotice />
         {refusal.value === undefined ? (
           <CurrentPage key={page?.path} page={page} />
         ) : (

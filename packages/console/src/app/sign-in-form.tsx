@@ -1,4 +1,5 @@
 /** The form of the sign-in dialog, and of the page that replaces all others while the server requires a login. */
+import { trimStrays } from '@quorate/admin/v1/client/stray-characters'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { signIn } from '../api/identity.ts'
@@ -34,7 +35,8 @@ export function SignInForm({ children, onClose }: SignInFormProps) {
     if (isBusy) return
     const fields = new FormData(form)
     setBusy(true)
-    signIn(fields.get('user') as string, fields.get('password') as string, fields.has('keep')).then(
+    const user = trimStrays(fields.get('user') as string)
+    signIn(user, fields.get('password') as string, fields.has('keep')).then(
       onClose,
       (failure: Error) => {
         setError(failure)

@@ -1,7 +1,8 @@
 /** Paths, names and values. They are always text, and their invisible characters are shown by name. */
 import './user-text.css'
+import { characterName } from '@quorate/admin/v1/client/stray-characters'
 import { href } from '../app/router.ts'
-import { characterName, splitHidden } from '../format/visible-text.ts'
+import { splitHidden } from '../format/visible-text.ts'
 
 export interface UserTextProps {
   readonly text: string

@@ -10,7 +10,7 @@ import { passwordWarnings } from '@quorate/server/secrets/password-warnings'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import * as contract from '../contract/access.ts'
 import { serve } from '../serve-route.ts'
-import { isSuperuser } from '../traffic/subject-check.ts'
+import { isSuperuser, refuseStrayPath } from '../traffic/subject-check.ts'
 import type { Users } from '../users/users.ts'
 import { AccessStore } from './access-store.ts'
 import { ensembleRefusals } from './ensemble-refusals.ts'
@@ -28,11 +28,12 @@ export function registerAccess(app: AdminApp, context: AdminContext, users: User
     const rules = await store.read(request)
     return users.useAsSuperuser(request, (zk) => accessReport(context.requireParts(), rules, zk))
   })
-  registerGrants(app, context, store)
+  registerMode(app, context, store)
+  registerGrants(app, users, store)
   registerUsers(app, context, store)
 }
 
-function registerGrants(app: AdminApp, context: AdminContext, store: AccessStore): void {
+function registerMode(app: AdminApp, context: AdminContext, store: AccessStore): void {
   serve(app, 'PUT /v1/access/mode', { config }, async (request) => {
     const { mode, dryRun } = request.body
     const message = `Set the mode of grants to ${mode}.`
@@ -51,11 +52,16 @@ function registerGrants(app: AdminApp, context: AdminContext, store: AccessStore
     }
     return store.change(request, enforce, { dryRun, refusals })
   })
+}
 
-  serve(app, 'PUT /v1/access/grants', { config }, (request) => {
-    const { subject, path, allow, dryRun } = request.body
+function registerGrants(app: AdminApp, users: Users, store: AccessStore): void {
+  serve(app, 'PUT /v1/access/grants', { config }, async (request) => {
+    const { subject, path, allow, replaces: old, dryRun } = request.body
     const grant = { subject: edits.fullSubject(subject), path, allow }
-    return store.change(request, (rules) => edits.addGrant(rules, grant), { dryRun })
+    const replaces = old && { ...old, subject: edits.fullSubject(old.subject) }
+    if (path !== old?.path)
+      await users.useAsSuperuser(request, (zk) => refuseStrayPath(path, zk, 'ACCESS_INVALID'))
+    return store.change(request, (rules) => edits.addGrant(rules, grant, replaces), { dryRun })
   })
 
   serve(app, 'DELETE /v1/access/grants', { config }, (request) => {
@@ -89,17 +95,18 @@ function registerUsers(app: AdminApp, context: AdminContext, store: AccessStore)
   })
 
   serve(app, 'PATCH /v1/access/users', { config }, (request) => {
-    const { name, roles, rotation: asked, dryRun } = request.body
+    const { name, roles, replacesRoles, rotation: asked, dryRun } = request.body
     if ((roles ?? asked) === undefined) throw edits.invalid('Give roles, a rotation or both.')
     const rotation = asked && {
       ...asked,
       ...newPassword(name, asked.password),
       wallMs: Date.now(),
     }
-    return store.change(request, (rules) => edits.changeUser(rules, name, roles, rotation), {
-      ...rotation,
-      dryRun,
-    })
+    const change = (rules: AccessRules): edits.Edit => {
+      if (replacesRoles) edits.requireRoles(rules, name, [replacesRoles, roles ?? replacesRoles])
+      return edits.changeUser(rules, name, roles, rotation)
+    }
+    return store.change(request, change, { ...rotation, dryRun })
   })
 
   serve(app, 'DELETE /v1/access/users', { config }, (request) => {

@@ -8,7 +8,9 @@ import {
   type User,
 } from '@quorate/replica/access/access-rules'
 import { HttpError } from '../../http-error.ts'
+import { withStraysNamed } from '../client/stray-characters.ts'
 import type { GrantKey } from '../contract/access.ts'
+import { changedMeanwhile, type EntryKind, replaceEntry } from '../replacement.ts'
 import { spellingWarning } from '../traffic/subject-check.ts'
 import { sharedParentsOf } from './shared-parents.ts'
 
@@ -29,6 +31,14 @@ export interface Rotation {
 }
 
 const oldPassword = ['--password-file', 'OLD_PASSWORD_FILE']
+
+const grantKind: EntryKind<Grant> = {
+  keyOf: ({ subject, path }) => `${path}\0${subject}`,
+  nameOf: () => 'this grant',
+  isSame: (grant, other) => grant.allow === other.allow,
+  obstacleOf: ({ subject, path, allow }) =>
+    `${subject} already has ${allow} on ${withStraysNamed(path)}${allow === 'write' ? ', which includes read' : ''}. To alter that, change the existing grant.`,
+}
 
 export function invalid(message: string): HttpError {
   return new HttpError(400, 'ACCESS_INVALID', message)
@@ -62,6 +72,9 @@ export function addUser(
     users: known ? rules.users : [...rules.users, user],
     revocations: rules.revocations.filter((it) => it !== `user:${name}`),
     message: `Added the user ${name}${roles.length > 0 ? `, with ${rolesText(user)}` : ''}.`,
+    warnings: [
+      rules.revocations.includes(`user:${name}`) && `This lifts the revocation of ${name}.`,
+    ],
     undo: [['users', 'rotate', name, ...oldPassword]],
   }
 }
@@ -87,6 +100,17 @@ export function changeUser(
       roles && ['users', 'roles', name, ...(known.roles.length > 0 ? known.roles : ['--none'])],
     ].filter((it) => it !== undefined),
   }
+}
+
+/** @param accepted the sets of roles that the caller expects */
+export function requireRoles(
+  rules: AccessRules,
+  name: string,
+  accepted: readonly (readonly string[])[],
+): void {
+  const present = rolesText(requireUser(rules, name))
+  if (!accepted.some((roles) => rolesText({ roles: [...new Set(roles)] }) === present))
+    throw changedMeanwhile(`the roles of ${name}`)
 }
 
 function rotate(
@@ -177,18 +201,28 @@ export function restore(rules: AccessRules, subject: string): Edit {
   }
 }
 
-export function addGrant(rules: AccessRules, grant: Grant): Edit {
+/** @param replaces see `Replacement`. Write includes read, so it can be added in place of it. */
+export function addGrant(rules: AccessRules, grant: Grant, replaces?: Grant | null): Edit {
   const { subject, path, allow } = grant
   if (subject.startsWith('user:')) requireUser(rules, subject.slice(5))
   const isUnusedRole =
     subject.startsWith('role:') &&
     !rules.users.some(({ roles }) => roles.includes(subject.slice(5)))
+  const { entries: grants, replaced } = replaceEntry(rules.grants, grantKind, {
+    entry: grant,
+    replaces: replaces ?? (allow === 'write' ? undefined : replaces),
+  })
+  const isMoved = replaced && grantKind.keyOf(replaced) !== grantKind.keyOf(grant)
   return {
-    grants: [...otherGrants(rules, grant), grant],
-    message: `Granted ${allow} on ${path} to ${subject}.`,
-    undo: additionsOf(rules, grant),
+    grants,
+    message: `Granted ${accessText(grant)}${isMoved ? `, in place of ${accessText(replaced)}` : ''}.`,
+    undo: additionsOf(rules, replaced ?? grant),
     parents: sharedParentsOf(grant, rules.grants),
     warnings: [
+      replaces === undefined &&
+        replaced?.allow === 'write' &&
+        allow === 'read' &&
+        `This replaces the write grant that ${subject} had on that path.`,
       spellingWarning(subject),
       revokedWarning(rules, subject),
       isUnusedRole && `No user has the role ${subject.slice(5)}.`,
@@ -203,7 +237,7 @@ export function addGrant(rules: AccessRules, grant: Grant): Edit {
 
 export function removeGrant(rules: AccessRules, key: GrantKey): Edit {
   const grants = otherGrants(rules, key)
-  const name = `grant of ${key.subject} on ${key.path}`
+  const name = `grant of ${key.subject} on ${withStraysNamed(key.path)}`
   if (grants.length < rules.grants.length)
     return { grants, message: `Removed the ${name}.`, undo: additionsOf(rules, key) }
   throw new HttpError(
@@ -211,6 +245,10 @@ export function removeGrant(rules: AccessRules, key: GrantKey): Edit {
     'NO_GRANT',
     `There is no ${name}. Name it exactly as the list of grants does.`,
   )
+}
+
+function accessText({ subject, path, allow }: Grant): string {
+  return `${allow} on ${withStraysNamed(path)} to ${withStraysNamed(subject)}`
 }
 
 /** The commands that add the subject's present grant on the path, or all its grants. */
@@ -242,7 +280,7 @@ function revokedWarning({ revocations }: AccessRules, subject: string): string |
   )
 }
 
-function rolesText({ roles }: User): string {
+function rolesText({ roles }: Pick<User, 'roles'>): string {
   return roles.length === 0
     ? 'no roles'
     : `the role${roles.length > 1 ? 's' : ''} ${roles.toSorted().join(', ')}`

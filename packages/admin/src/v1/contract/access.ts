@@ -3,7 +3,7 @@
  *
  * - `PUT /v1/access/mode`: ModeSetting
  * - `/v1/access/users`: POST NewUser, PATCH UserChange, DELETE UserRemoval
- * - `/v1/access/grants`: PUT AccessGrant, DELETE GrantKey
+ * - `/v1/access/grants`: PUT GrantSetting, DELETE GrantKey
  * - `/v1/access/revocations`: PUT Revocation, DELETE RevocationKey
  *
  * Each input also takes `dryRun`.
@@ -27,6 +27,7 @@ const keepOldMs = z.int().min(0).max(31_536_000_000).describe('How long the old 
 export const userChangeSchema = z.strictObject({
   name,
   roles: roles.optional().describe('Replaces the roles'),
+  replacesRoles: roles.optional().describe('The change is refused if the user has other roles'),
   rotation: z.strictObject({ password, keepOldMs: keepOldMs.default(0) }).optional(),
 })
 
@@ -42,6 +43,12 @@ export type GrantKey = z.infer<typeof grantKeySchema>
 
 export const accessGrantSchema = grantKeySchema.extend({ allow: z.enum(['read', 'write']) })
 export type AccessGrant = z.infer<typeof accessGrantSchema>
+
+export const grantSettingSchema = accessGrantSchema.extend({
+  replaces: accessGrantSchema
+    .nullish()
+    .describe('The grant that is changed, as it was listed. With null, no access is taken away.'),
+})
 
 export const revocationKeySchema = z.strictObject({
   subject: z.string().describe('[user:]NAME, x509:SUBJECT or sasl:PRINCIPAL'),

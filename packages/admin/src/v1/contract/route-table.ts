@@ -248,7 +248,7 @@ export const routeTable = {
   },
   'PUT /v1/limits': {
     summary: 'Set or replace the limit of an identity, an address range or a subtree',
-    body: traffic.limitSettingSchema,
+    body: traffic.limitChangeSchema,
     response: { 200: traffic.storedLimitSchema },
   },
   'DELETE /v1/limits': {
@@ -272,7 +272,7 @@ export const routeTable = {
   },
   'PUT /v1/access/grants': {
     summary: 'Add or replace a grant',
-    body: access.accessGrantSchema.extend(dryRunInBody),
+    body: access.grantSettingSchema.extend(dryRunInBody),
     response: { 200: access.accessChangeSchema },
   },
   'DELETE /v1/access/grants': {

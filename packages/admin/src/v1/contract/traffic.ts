@@ -1,4 +1,4 @@
-/** `GET /v1/traffic`: TrafficQuery -> Traffic. `/v1/limits`: LimitSetting, LimitSubject -> LimitList. */
+/** `GET /v1/traffic`: TrafficQuery -> Traffic. `/v1/limits`: LimitChange, LimitSubject -> LimitList. */
 import * as z from 'zod'
 import { queryInteger, sessionIdSchema } from './scalars.ts'
 
@@ -62,7 +62,14 @@ export const limitSettingSchema = limitSubjectSchema.extend({
 })
 export type LimitSetting = z.infer<typeof limitSettingSchema>
 
+export const limitChangeSchema = limitSettingSchema.extend({
+  replaces: limitSettingSchema
+    .nullish()
+    .describe('The limit that is changed, as it was listed. With null, none is replaced.'),
+})
+
 export const storedLimitSchema = limitSettingSchema.extend({
+  replaced: limitSettingSchema.optional().describe('The earlier limit'),
   warning: z.string().optional().describe('Why the limit may match nothing'),
 })
 

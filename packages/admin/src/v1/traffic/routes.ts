@@ -11,19 +11,30 @@ import { mayUseWord, requireUser } from '../../access/access.ts'
 import { isGranted } from '../../access/grants.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
+import { withStraysNamed } from '../client/stray-characters.ts'
 import { logRequest } from '../maintenance/routes.ts'
+import { type EntryKind, replaceEntry } from '../replacement.ts'
 import { serve } from '../serve-route.ts'
 import { browsablePrefixes } from '../sessions/partitioned-session.ts'
 import { changeSetting, readSetting, type StoredSetting } from '../stored-setting.ts'
 import type { Users } from '../users/users.ts'
 import { limitsInUse, mergedTraffic, TrafficPoll } from './ensemble-traffic.ts'
-import { checkSubject } from './subject-check.ts'
+import { checkSubject, refuseStrayPath } from './subject-check.ts'
 
 const stored: StoredSetting<readonly Limit[]> = {
   path: limitsPath,
   empty: [],
   parse: parseLimits,
   format: formatLimits,
+}
+
+const limitKind: EntryKind<Limit> = {
+  keyOf: limitName,
+  nameOf: ({ kind }) => `the limit of this ${kind}`,
+  isSame: (limit, other) =>
+    [...limitMeasures, 'isReportOnly' as const].every((key) => limit[key] === other[key]),
+  obstacleOf: ({ kind, subject }) =>
+    `The ${kind} ${withStraysNamed(subject)} already has a limit. Change that one instead.`,
 }
 
 export function registerTraffic(app: AdminApp, context: AdminContext, users: Users): void {
@@ -56,22 +67,27 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
   })
 
   serve(app, 'PUT /v1/limits', { config }, async (request) => {
-    const limit = request.body
+    const { replaces, ...limit } = request.body
     if (limitMeasures.every((measure) => limit[measure] === undefined)) {
       const message = `A limit needs at least one of ${limitMeasures.join(', ')}.`
       throw new HttpError(400, 'LIMIT_INVALID', message)
     }
+    let replaced: Limit | undefined
     const warning = await users.useAsSuperuser(request, async (zk) => {
+      if (limit.kind === 'path' && limit.subject !== replaces?.subject)
+        await refuseStrayPath(limit.subject, zk, 'LIMIT_INVALID')
       const doubt = await checkSubject(limit, zk, context)
-      await changeSetting(zk, stored, (limits) => [
-        ...limits.filter((it) => limitName(it) !== limitName(limit)),
-        limit,
-      ])
+      await changeSetting(zk, stored, (limits) => {
+        const result = replaceEntry(limits, limitKind, { entry: limit, replaces })
+        replaced = result.replaced
+        return result.entries
+      })
       return doubt
     })
     // Only a valid subject is logged, because an invalid one may contain a password.
-    logRequest(context, request, `set the limit ${JSON.stringify(limit)}`)
-    return { ...limit, warning }
+    const earlier = replaced ? ` in place of ${JSON.stringify(replaced)}` : ''
+    logRequest(context, request, `set the limit ${JSON.stringify(limit)}${earlier}`)
+    return { ...limit, replaced, warning }
   })
 
   serve(app, 'DELETE /v1/limits', { config }, async (request) => {

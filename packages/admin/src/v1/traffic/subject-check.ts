@@ -1,7 +1,10 @@
 /** Finds the subjects that are valid, but probably match nothing. Limits that are already stored are not checked again. */
 import { ZooKeeperError } from '@quorate/client'
+import { pathProblem } from '@quorate/protocol/client/path'
+import { subjectLengthMax } from '@quorate/replica/admission/limits'
 import type { AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
+import { lastStrayIndex, withStraysNamed } from '../client/stray-characters.ts'
 import type { LimitSubject } from '../contract/traffic.ts'
 import type { UserClient } from '../users/user-client.ts'
 
@@ -18,6 +21,18 @@ export async function checkSubject(
 ): Promise<string | undefined> {
   if (kind === 'path') return checkPath(subject, zk)
   return kind === 'identity' ? identityWarning(subject, context) : spellingWarning(`ip:${subject}`)
+}
+
+/** @throws HttpError with the code, if a name in the path has a stray character and no node has that name */
+export async function refuseStrayPath(path: string, zk: UserClient, code: string): Promise<void> {
+  // An invalid path is refused when it is stored.
+  if (path.length > subjectLengthMax || pathProblem(path) !== undefined) return
+  const index = lastStrayIndex(path)
+  if (index === undefined) return
+  const node = path.slice(0, `${path}/`.indexOf('/', index))
+  if ((await zk.exists(node, lookup)) !== null) return
+  const message = `${withStraysNamed(node)} does not exist, and has a character that cannot be seen. Type the path without it. If the name is meant, create the node first.`
+  throw new HttpError(400, code, message)
 }
 
 async function checkPath(path: string, zk: UserClient): Promise<string | undefined> {
@@ -43,6 +58,8 @@ export function spellingWarning(subject: string): string | undefined {
     return `${id} is a single address. For a range, add its prefix length, as in 10.1.0.0/16.`
   if (/\*|^\s|\s$/.test(id))
     return `"${subject}" is matched literally, with its spaces and without wildcards.`
+  if (lastStrayIndex(id) !== undefined)
+    return `${withStraysNamed(subject)} is matched literally, with a character that cannot be seen.`
   if (scheme === 'x509' && /^[^=]*$|(?:^|[^\\],)(?![A-Z\d.]+=)/.test(id))
     return 'A subject is matched literally, in the form CN=app,O=Example. Copy it from "quorate top".'
   return undefined

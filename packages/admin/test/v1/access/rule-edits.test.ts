@@ -52,6 +52,14 @@ it('ends the old password early when it rotates to the current one and keeps not
   assert.deepEqual(changeUser(rules, 'a', undefined, rotation).users![0].passwords, [passwords[0]])
 })
 
+it('says when the addition of a user lifts a revocation', () => {
+  const password = { tag: '0', digest: 'a:0', saslKey: '' }
+  const warningsOf = (revocations: string[]) =>
+    addUser({ ...noRules, revocations }, { name: 'a', roles: [] }, password).warnings
+  assert.deepEqual(warningsOf(['user:a']), ['This lifts the revocation of a.'])
+  assert.deepEqual(warningsOf(['user:b']), [false])
+})
+
 it('repeats a removal', () => {
   const first = removeUser({ ...noRules, users: [fixture.user('a')] }, 'a')
   assert.deepEqual(removeUser({ ...noRules, ...first }, 'a').revocations, ['user:a'])

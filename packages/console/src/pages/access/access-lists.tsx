@@ -86,7 +86,10 @@ export function Rules({ propose, ...access }: Access & { readonly propose: Propo
         rows={access.grants}
         textOf={grantText}
         add={add(changes.addGrant())}
-        actions={(grant) => action('trash', changes.removeGrant(grant))}
+        actions={(grant) => [
+          action('edit', changes.changeGrant(grant)),
+          action('trash', changes.removeGrant(grant)),
+        ]}
       />
       <ListCard
         title="Revocations"

@@ -22,7 +22,7 @@ export interface Change {
   /** Text, and inputs with names. */
   readonly content: ComponentChildren
   /** @param field the value of an input, which is empty for an unchecked box */
-  readonly request: (field: (name: string) => string) => AccessRequest
+  readonly request: (field: (name: string) => string) => AccessRequest | Promise<AccessRequest>
 }
 
 /** Opens the dialog. */
@@ -56,8 +56,8 @@ export function ChangeDialog({ change, reload, onChanged, onClose }: ChangeDialo
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
-    const wanted = change.request((name) => (fields.get(name) as string | null) ?? '')
-    write.run(() => send(wanted))
+    const field = (name: string): string => (fields.get(name) as string | null) ?? ''
+    write.run(async () => send(await change.request(field)))
   }
   const variant = change.isDangerous === true || preview ? 'danger' : 'primary'
   return (

@@ -1,4 +1,5 @@
 /** The changes that the page offers, each with its form and its request. */
+import { trimStrays } from '@quorate/admin/v1/client/stray-characters'
 import type {
   AccessGrant,
   AccessMode,
@@ -6,6 +7,7 @@ import type {
   GrantKey,
   GrantProposal,
 } from '@quorate/admin/v1/contract/access'
+import { meantName, meantPath } from '../../api/pasted-text.ts'
 import { Field } from '../../components/field.tsx'
 import { Notice } from '../../components/states.tsx'
 import { UserText } from '../../components/user-text.tsx'
@@ -51,7 +53,8 @@ const endSessionsField = () => (
 )
 const rolesField = (roles: readonly string[] = []) =>
   textField('Roles', 'Optional, and separated by spaces', roles.join(' '), false)
-const rolesIn = (text: string): string[] => [...new Set(text.match(/[^\s,]+/g))]
+const rolesIn = (text: string): string[] =>
+  [...new Set(text.split(/[\s,]/).map(trimStrays))].filter(Boolean)
 
 export const setMode = (mode: AccessMode, warnings: readonly string[]): Change => ({
   title: `Switch the mode to “${mode}”?`,
@@ -69,11 +72,15 @@ export const addUser = (name?: string): Change => ({
     textField('Name', 'Letters, digits and _ . @ -', name),
     passwordField(name !== undefined),
     rolesField(),
+    <p class="muted">This also lifts any revocation of the name.</p>,
   ],
   request: (field) => {
     const password = field('Password') || undefined
     const roles = rolesIn(field('Roles'))
-    return { route: 'POST /v1/access/users', body: { name: field('Name').trim(), password, roles } }
+    return {
+      route: 'POST /v1/access/users',
+      body: { name: trimStrays(field('Name')), password, roles },
+    }
   },
 })
 
@@ -98,7 +105,7 @@ export const setRoles = ({ name, roles }: AccessUser): Change => ({
   content: rolesField(roles),
   request: (field) => ({
     route: 'PATCH /v1/access/users',
-    body: { name, roles: rolesIn(field('Roles')) },
+    body: { name, roles: rolesIn(field('Roles')), replacesRoles: roles },
   }),
 })
 
@@ -116,15 +123,22 @@ export const removeUser = ({ name }: AccessUser): Change => ({
   }),
 })
 
-export const addGrant = ({
-  subject,
-  path,
-  allow,
-  warning,
-  note,
-}: Partial<GrantProposal> = {}): Change => ({
+export const addGrant = (proposal: Partial<GrantProposal> = {}): Change => ({
   title: 'Add a grant',
   action: 'Add the grant',
+  ...grantForm(proposal, null),
+})
+
+export const changeGrant = (grant: AccessGrant): Change => ({
+  title: 'Change this grant',
+  action: 'Change the grant',
+  ...grantForm(grant, grant),
+})
+
+const grantForm = (
+  { subject, path, allow, warning, note }: Partial<GrantProposal>,
+  replaces: AccessGrant | null,
+): Pick<Change, 'content' | 'request'> => ({
   content: [
     textField('Subject', subjects, subject),
     textField('Path', 'The root of a subtree, such as /orders', path),
@@ -133,12 +147,13 @@ export const addGrant = ({
     note && <p>{note}</p>,
     warning && <Notice tone="warning">{visibleText(warning)}</Notice>,
   ],
-  request: (field) => ({
+  request: async (field) => ({
     route: 'PUT /v1/access/grants',
     body: {
-      subject: field('Subject'),
-      path: field('Path'),
+      subject: meantName(field('Subject'), subject),
+      path: await meantPath(field('Path'), path),
       allow: field('Allow') as AccessGrant['allow'],
+      replaces,
     },
   }),
 })
@@ -147,7 +162,11 @@ export const removeGrant = ({ subject, path }: GrantKey): Change => ({
   title: 'Remove this grant?',
   action: 'Remove the grant',
   isDangerous: true,
-  content: <UserText text={`${subject} loses its grant on ${path}, also on open connections.`} />,
+  content: (
+    <UserText
+      text={`${visibleText(subject)} loses its grant on ${visibleText(path)}, also on open connections.`}
+    />
+  ),
   request: () => ({ route: 'DELETE /v1/access/grants', query: { subject, path } }),
 })
 
@@ -162,13 +181,13 @@ export const revoke = (): Change => ({
   ],
   request: (field) => ({
     route: 'PUT /v1/access/revocations',
-    body: { subject: field('Subject'), endSessions: field('end') !== '' },
+    body: { subject: trimStrays(field('Subject')), endSessions: field('end') !== '' },
   }),
 })
 
 export const restore = (subject: string): Change => ({
   title: 'Restore this identity?',
   action: 'Restore the identity',
-  content: <UserText text={`${subject} can then log in again.`} />,
+  content: <UserText text={`${visibleText(subject)} can then log in again.`} />,
   request: () => ({ route: 'DELETE /v1/access/revocations', query: { subject } }),
 })

@@ -1,5 +1,10 @@
 /** The limits with their current use, and the controls to change them. */
-import type { LimitInUse, LimitList, LimitSubject } from '@quorate/admin/v1/contract/traffic'
+import type {
+  LimitInUse,
+  LimitList,
+  LimitSetting,
+  LimitSubject,
+} from '@quorate/admin/v1/contract/traffic'
 import { useState } from 'preact/hooks'
 import { mayAdminister } from '../../api/identity.ts'
 import { request } from '../../api/request.ts'
@@ -17,7 +22,8 @@ import { formatBytes, formatCount, formatPlural } from '../../format/format.ts'
 
 export interface LimitsCardProps {
   readonly resource: Resource<LimitList>
-  readonly propose: (subjects: readonly LimitSubject[]) => void
+  readonly onAdd: () => void
+  readonly onChange: (limit: LimitSetting) => void
 }
 
 const nameOf = ({ kind, subject }: LimitSubject): string => `${kind} ${subject}`
@@ -35,7 +41,7 @@ const columns: readonly Column<LimitInUse>[] = [
   { title: 'Refused/s', isNumeric: true, cell: (limit) => formatCount(limit.refusedPerSecond) },
 ]
 
-export function LimitsCard({ resource, propose }: LimitsCardProps) {
+export function LimitsCard({ resource, onAdd, onChange }: LimitsCardProps) {
   const [removed, setRemoved] = useState<LimitSubject>()
   const actions: Column<LimitInUse> = {
     title: 'Actions',
@@ -43,13 +49,13 @@ export function LimitsCard({ resource, propose }: LimitsCardProps) {
     isWide: true,
     cell: (limit) => (
       <>
-        <Button variant="quiet" icon="edit" label="Change" onClick={() => propose([limit])} />
+        <Button variant="quiet" icon="edit" label="Change" onClick={() => onChange(limit)} />
         <Button variant="quiet" icon="trash" label="Remove" onClick={() => setRemoved(limit)} />
       </>
     ),
   }
   const add = (
-    <Button icon="plus" onClick={() => propose([])}>
+    <Button icon="plus" onClick={onAdd}>
       Add a limit
     </Button>
   )
@@ -112,13 +118,13 @@ function RemoveDialog({ limit, reload, onClose }: RemoveDialogProps) {
   )
 }
 
-function measuresOf({
+export function measuresOf({
   requestsPerSecond,
   bytesPerSecond,
   sessions,
   watches,
   valueBytes,
-}: LimitInUse): string {
+}: LimitSetting): string {
   return [
     requestsPerSecond !== undefined && `${formatCount(requestsPerSecond)} requests/s`,
     bytesPerSecond !== undefined && `${formatBytes(bytesPerSecond)}/s`,

@@ -21,7 +21,7 @@ import { Empty, Loaded, Notice } from '../../components/states.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { PathLink, SessionLink, UserText } from '../../components/user-text.tsx'
 import { formatBytes, formatCount, formatServers, unknownValue } from '../../format/format.ts'
-import { LimitDialog } from './limit-dialog.tsx'
+import { LimitDialog, type LimitDialogProps } from './limit-dialog.tsx'
 import { LimitsCard } from './limits-card.tsx'
 
 type Sort = TrafficQuery['sort']
@@ -63,7 +63,8 @@ const pathColumns: readonly Column<BusyPath>[] = [
 
 export function TrafficPage() {
   const [sort, setSort] = useState<Sort>('time')
-  const [subjects, propose] = useState<readonly LimitSubject[]>()
+  const [form, setForm] = useState<Pick<LimitDialogProps, 'subjects' | 'changed'>>()
+  const propose: Propose = (subjects) => setForm({ subjects })
   const traffic = useResource('GET /v1/traffic', { query: { sort, limit: 10 }, refreshMs })
   const isAdministrator = identity.value?.isAdministrator === true
   const limits = useResource(isAdministrator ? 'GET /v1/limits' : undefined, { refreshMs })
@@ -74,13 +75,19 @@ export function TrafficPage() {
       actions={<Segmented<Sort> label="Sort by" options={sorts} value={sort} onChange={setSort} />}
     >
       <Loaded resource={traffic}>{(data) => <Busiest traffic={data} propose={propose} />}</Loaded>
-      {isAdministrator && <LimitsCard resource={limits} propose={propose} />}
-      {subjects && (
+      {isAdministrator && (
+        <LimitsCard
+          resource={limits}
+          onAdd={() => propose([])}
+          onChange={(changed) => setForm({ subjects: [changed], changed })}
+        />
+      )}
+      {form && (
         <LimitDialog
-          subjects={subjects}
+          {...form}
           limits={limits.data?.limits ?? []}
           reload={limits.reload}
-          onClose={() => propose(undefined)}
+          onClose={() => setForm(undefined)}
         />
       )}
     </Page>

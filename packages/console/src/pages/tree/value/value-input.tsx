@@ -1,10 +1,11 @@
 /** Edits a value as text, JSON or hex. A change of format keeps the bytes. */
+import { characterName } from '@quorate/admin/v1/client/stray-characters'
 import { useMemo, useState } from 'preact/hooks'
 import { Button } from '../../../components/button.tsx'
 import { Field } from '../../../components/field.tsx'
 import { Segmented } from '../../../components/segmented.tsx'
 import { formatBytes } from '../../../format/format.ts'
-import { characterName, splitHidden, visibleText } from '../../../format/visible-text.ts'
+import { splitHidden, visibleText } from '../../../format/visible-text.ts'
 import { indentJson, jsonProblem } from './json-text.ts'
 import {
   type Format,
