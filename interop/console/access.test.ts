@@ -170,9 +170,13 @@ test('a tab stops being the administrator when the password is replaced', async 
   const page = await open('servers?id=1')
   const badge = page.getByRole('banner').getByText('Administrator')
   await badge.waitFor()
+  // The page must be right even before the tab knows of the change.
+  const held = Promise.withResolvers<void>()
+  await page.route('**/v1/whoami', (route) => held.promise.then(() => route.continue()))
   writeFileSync(ensemble.passwordFile, 'the second password of admin\n')
   await colleague('POST', 'reload')
   await page.getByText('Only an administrator sees the warnings').waitFor()
+  held.resolve()
   await alert(page, 'The password of admin has been replaced').waitFor()
   assert.equal(await badge.count(), 0)
   await signIn(page, 'admin', 'the second password of admin')

@@ -65,5 +65,6 @@ export const serversSchema = z.object({
     .describe(
       'Leaves out the settings that belong to one server, such as its paths and addresses.',
     ),
+  isRedacted: z.boolean().describe('The warnings are hidden from this user.'),
 })
 export type Servers = z.infer<typeof serversSchema>

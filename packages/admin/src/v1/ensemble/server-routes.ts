@@ -29,11 +29,12 @@ export function registerServers(app: AdminApp, context: AdminContext): void {
       profiles.refresh(parts),
       probes.refresh(parts),
     ])
+    // A warning can name clients and paths.
+    const isRedacted = !requireUser(request).isAdministrator
     const servers = memberIdsOf(parts).map((id): ServerEntry => {
       const answer = id === serverId ? own : (profiles.resultOf(id, ageMsMax) ?? 'silent')
       if (typeof answer === 'string') return withoutProfile(id, probes.resultOf(id))
-      // A warning can name clients and paths.
-      const warnings = requireUser(request).isAdministrator ? answer.warnings : null
+      const warnings = isRedacted ? null : answer.warnings
       return {
         id,
         version: `Quorate ${answer.version}`,
@@ -41,7 +42,7 @@ export function registerServers(app: AdminApp, context: AdminContext): void {
         problem: null,
       }
     })
-    return { servers, differences: differencesOf(servers) }
+    return { servers, differences: differencesOf(servers), isRedacted }
   })
 }
 

@@ -5,7 +5,6 @@ import type {
   ServerProfile,
 } from '@quorate/admin/v1/contract/servers'
 import { useState } from 'preact/hooks'
-import { identity } from '../../api/identity.ts'
 import { Badge } from '../../components/badge.tsx'
 import { Card } from '../../components/card.tsx'
 import { Facts, type FactsProps } from '../../components/facts.tsx'
@@ -27,6 +26,7 @@ type Warning = NonNullable<ServerProfile['warnings']>[number]
 type Setting = NonNullable<ServerProfile['settings']>[number]
 
 export interface ServerViewProps {
+  readonly isRedacted: boolean
   readonly server: ServerEntry
   readonly differences: readonly ServerDifference[]
 }
@@ -60,6 +60,7 @@ const settingLists = [
 export function ServerView({
   server: { id, version, profile, problem },
   differences,
+  isRedacted,
 }: ServerViewProps) {
   const differing = new Set(differences.map(({ name }) => name))
   const versionText = (
@@ -87,7 +88,7 @@ export function ServerView({
       {profile !== null && (
         <>
           <Disk {...profile.disk} />
-          <Warnings warnings={profile.warnings} />
+          <Warnings warnings={profile.warnings} isRedacted={isRedacted} />
           {profile.settings && <Settings settings={profile.settings} differing={differing} />}
         </>
       )}
@@ -148,10 +149,12 @@ function Disk({ state, directories }: ServerProfile['disk']) {
   )
 }
 
-function Warnings({ warnings }: Pick<ServerProfile, 'warnings'>) {
+function Warnings({
+  warnings,
+  isRedacted,
+}: Pick<ServerProfile & ServerViewProps, 'warnings' | 'isRedacted'>) {
   let content = <Empty icon="check" title="No warning since the server started" />
-  if (identity.value?.isAdministrator !== true)
-    content = <Empty icon="lock" title="Only an administrator sees the warnings" />
+  if (isRedacted) content = <Empty icon="lock" title="Only an administrator sees the warnings" />
   else if (warnings === null) content = <Empty title="An embedded server keeps no warnings" />
   else if (warnings.length > 0)
     content = (

@@ -91,9 +91,9 @@ export function ServersPage() {
   return (
     <Page title={nameOf(Number(id))} description={<a href={href('servers')}>All servers</a>}>
       <Loaded resource={resource}>
-        {({ servers, differences }) => {
+        {({ servers, differences, isRedacted }) => {
           const server = servers.find((it) => String(it.id) === id)
-          if (server !== undefined) return <ServerView {...{ server, differences }} />
+          if (server !== undefined) return <ServerView {...{ server, differences, isRedacted }} />
           return <Empty icon="search" title="The ensemble has no such member" />
         }}
       </Loaded>

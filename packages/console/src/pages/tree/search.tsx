@@ -125,7 +125,7 @@ export function SearchResults({ selected, text, under, top }: SearchProps) {
                     <UserText text={path} />
                     {excerpt !== null && (
                       <small class="muted">
-                        <UserText text={excerpt} />
+                        <UserText text={excerpt.trim()} />
                       </small>
                     )}
                   </a>
