@@ -8,7 +8,7 @@ import { freePorts } from '../../../../harness/ports.ts'
 import { eventually } from '../../../../harness/wait.ts'
 import { ensembleSchema } from '../../src/v1/contract/ensemble.ts'
 import { seriesSchema } from '../../src/v1/contract/series.ts'
-import { sessionPageSchema } from '../../src/v1/contract/sessions.ts'
+import { sessionDetailSchema, sessionPageSchema } from '../../src/v1/contract/sessions.ts'
 import { serversSchema } from '../../src/v1/contract/servers.ts'
 import { type Timeline, timelineSchema } from '../../src/v1/contract/timeline.ts'
 import { administrator, administratorSettings, send, startAdminServer } from '../admin-fixture.ts'
@@ -200,7 +200,7 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     })
   }
 
-  it('explains each session on the member that knows, and records a reconfiguration', async () => {
+  it('explains each session on every member, and records a reconfiguration', async () => {
     await using ensemble = await startEnsemble(3, {
       admin: true,
       settings: { ...settings, tickTime: 400, reconfigEnabled: 'true', skipACL: 'yes' },
@@ -216,25 +216,18 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     moved.abandon()
     const resumed = await RawSession.open(other.port, moved)
 
-    const causes = (member: Served) =>
-      Promise.all(
-        [silent, lost].map(async ({ sessionId }) => {
-          const { end } = await endedSession(member, sessionId)
-          return [end?.cause, end?.askServerId]
-        }),
-      )
-    assert.deepEqual(await causes(holder), [
-      ['client-silent', null],
-      ['connection-lost', null],
-    ])
-    assert.deepEqual(await causes(leader), [
-      ['unknown', holder.id],
-      ['unknown', holder.id],
-    ])
-    assert.deepEqual(await causes(other), [
-      ['unknown', null],
-      ['unknown', null],
-    ])
+    const accountOf = (member: Served) =>
+      Promise.all([silent, lost].map(({ sessionId }) => endedSession(member, sessionId)))
+    for (const member of ensemble.members) await accountOf(member)
+    const account = await accountOf(holder)
+    assert.deepEqual(
+      account.map(({ serverId, end }) => [serverId, end?.cause, end?.askServerId]),
+      [
+        [holder.id, 'client-silent', null],
+        [holder.id, 'connection-lost', null],
+      ],
+    )
+    for (const member of [leader, other]) assert.deepEqual(await accountOf(member), account)
     resumed.send(OpCode.closeSession, noBody, undefined)
     for (const member of ensemble.members)
       assert.equal((await endedSession(member, moved.sessionId)).state, 'closed')
@@ -245,7 +238,16 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     await RawSession.open(other.port, { ...credentials, timeOut: 200 })
     await endedSession(other, missed.sessionId)
     await ensemble.heal()
-    assert.equal((await endedSession(holder, missed.sessionId)).end?.cause, 'unknown')
+    await ensemble.settled()
+    const path = `/v1/sessions/${formatSessionId(missed.sessionId)}`
+    const { serverId, end } = await fetchUntil(
+      holder,
+      path,
+      sessionDetailSchema,
+      (it) => it.end !== null && it.unaskedServerIds?.length === 0,
+    )
+    assert.equal(serverId, other.id)
+    assert.match(end!.cause, /^(client-silent|disconnected-by-server)$/)
 
     const [quorum, election, port] = await freePorts(3)
     const client = await RawSession.open(leader.port)

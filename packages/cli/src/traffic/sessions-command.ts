@@ -10,6 +10,7 @@ import type { AdminServer } from '../connection/admin-request.ts'
 import { adminOptions, adminTargetOf, adminServerOf } from '../connection/admin-target.ts'
 import { ChrootPaths } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
+import type { Messages } from '../terminal/messages.ts'
 import { printLines } from '../terminal/text-output.ts'
 import { silentMembers } from './silent-members.ts'
 
@@ -53,7 +54,9 @@ export const run: Command = defineCommand(syntax, async (options, messages, outp
   const server = await adminServerOf(target, messages)
   if (id !== undefined) {
     const detail = await callApi(server, 'GET /v1/sessions/:id', { params: { id } })
-    return printLines(output, isJson ? [printableJson(detail)] : detailOf(detail))
+    printLines(output, isJson ? [printableJson(detail)] : detailOf(detail))
+    if (detail.clientAddress === null) warnOfSilence(detail, messages)
+    return
   }
   const text = search.startsWith('/') ? new ChrootPaths(server).toServer(search) : search
   const all = await allPages(server, { state, search: text || undefined })
@@ -63,13 +66,20 @@ export const run: Command = defineCommand(syntax, async (options, messages, outp
   if (isJson) output.line(printableJson({ ...all, sessions }))
   else if (sessions.length === 0) messages.warn('No session was found.')
   else printLines(output, tableOf(sessions))
-  const silent = silentMembers(all.unaskedServerIds ?? [])
-  if (silent) messages.warn(`${silent}, so the addresses of the clients there are missing.`)
+  warnOfSilence(all, messages)
   if (all.isPartial === true)
     messages.warn(
       'The search left out some nodes or sessions, because of their ACLs or their number.',
     )
 })
+
+function warnOfSilence(
+  { unaskedServerIds = [] }: Pick<SessionPage, 'unaskedServerIds'>,
+  messages: Messages,
+): void {
+  const silent = silentMembers(unaskedServerIds)
+  if (silent) messages.warn(`${silent}, so the addresses of the clients there are missing.`)
+}
 
 async function allPages(
   server: AdminServer,
@@ -95,7 +105,7 @@ function tableOf(sessions: readonly Session[]): readonly string[] {
 }
 
 function cellsOf(session: Session): Cell[] {
-  const { id, serverId, clientAddress, isConsole, user, timeoutMs, ephemeralCount, end } = session
+  const { id, serverId, clientAddress, isConsole, timeoutMs, ephemeralCount, end } = session
   const client = isConsole === true ? `${clientAddress} (console)` : clientAddress
   const rest = end === null ? [session.watchCount] : [formatTime(end.at), end.cause]
   return [
@@ -103,7 +113,7 @@ function cellsOf(session: Session): Cell[] {
     stateOf(session),
     serverId,
     client,
-    user,
+    session.user ?? session.identities?.join(','),
     `${timeoutMs / 1_000} s`,
     ephemeralCount,
     ...rest,

@@ -47,12 +47,12 @@ it('sessions lists the clients of all members, and finds those of a path or an a
 })
 
 it('sessions tells why a session has ended', async () => {
-  const zk = await asked.client()
+  const zk = await other.client()
   const id = `0x${zk.sessionId!.toString(16)}`
   await zk.close()
   assert.match(
     await printed(['sessions', '--state', 'ended']),
-    new RegExp(`${id} .*closed-by-client`),
+    new RegExp(`${id} +closed +${other.id} +127\\.0\\.0\\.1:.*closed-by-client`),
   )
 })
 

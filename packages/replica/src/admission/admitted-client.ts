@@ -1,11 +1,6 @@
 /** What admission knows about one client connection. */
 import { ErrorCode } from '@quorate/protocol/client/error-code'
-import {
-  type Identity,
-  isAuthenticated,
-  shownIdentities,
-  userScheme,
-} from '@quorate/tree/acl/identity'
+import { type Identity, loginNames } from '@quorate/tree/acl/identity'
 import type { Principal } from '../access/access-policy.ts'
 import type { HeldWatches } from '../watches/held-watches.ts'
 import type { AdmittedConnection, ClientDescription } from './client-description.ts'
@@ -113,9 +108,7 @@ export class AdmittedClient {
 
   /** As limits name them. */
   get identityNames(): string[] {
-    return shownIdentities(this.peer.identities)
-      .filter((it) => isAuthenticated(it) || it.scheme === userScheme)
-      .map(({ scheme, id }) => `${scheme}:${id}`)
+    return loginNames(this.peer.identities)
   }
 }
 

@@ -1,4 +1,5 @@
 /** Turns a meter's samples into a report of bounded size. */
+import { reportedLogins } from '@quorate/tree/acl/identity'
 import type { AdmittedClient, Sample, Second } from './admitted-client.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
 import {
@@ -14,8 +15,6 @@ import {
 } from './traffic-report.ts'
 
 const clientsPerMeasure = 50
-const identitiesMax = 4
-const identityLengthMax = 256
 /** Finer than what is shown, because the reports of several servers are merged. */
 const pathShare = 0.01
 
@@ -72,9 +71,7 @@ function clientTraffic({ client, usage, samples }: Row, startMs: number): Client
     sessionId: isClosed ? null : String(peer.sessionId),
     address: peer.link.remoteAddress,
     port: isClosed ? null : peer.link.remotePort,
-    identities: client.identityNames
-      .slice(0, identitiesMax)
-      .map((it) => it.slice(0, identityLengthMax)),
+    identities: reportedLogins(peer.identities),
     name: client.name ?? null,
     connects: samples.reduce((sum, it) => sum + it.connects, 0),
     watches: isClosed ? 0 : client.host.watchCountMax(),

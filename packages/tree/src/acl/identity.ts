@@ -30,6 +30,24 @@ export function shownIdentities(identities: readonly Identity[]): Identity[] {
   return [...new Map(shown.map((it) => [`${it.scheme}:${it.id}`, it])).values()]
 }
 
+/** Who a client has logged in as, such as `digest:bob`. Limits name clients in this way. */
+export function loginNames(identities: readonly Identity[]): string[] {
+  return shownIdentities(identities)
+    .filter((it) => isAuthenticated(it) || it.scheme === userScheme)
+    .map(({ scheme, id }) => `${scheme}:${id}`)
+}
+
+/** A client chooses the number and the length of its logins, and reports must stay small. */
+const reportedLoginsMax = 4
+const reportedLoginLengthMax = 256
+
+/** The first {@link loginNames}, for the reports of traffic and of sessions. */
+export function reportedLogins(identities: readonly Identity[]): string[] {
+  return loginNames(identities)
+    .slice(0, reportedLoginsMax)
+    .map((it) => it.slice(0, reportedLoginLengthMax))
+}
+
 /** An address that matches needs no reformatting: it is either already in Java's format or invalid. */
 const plainIpv4 = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$/
 

@@ -17,10 +17,14 @@ export const sessionEndCauseSchema = z.enum([
 export type SessionEndCause = z.infer<typeof sessionEndCauseSchema>
 
 export const sessionEndSchema = z.object({
-  at: z.number().describe('When the answering server learned of the end.'),
+  at: z.number().describe('When the members learned of the end.'),
   cause: sessionEndCauseSchema,
   explanation: z.string(),
   askServerId: z.number().nullable().describe('Another server that knows more.'),
+  recordedByServerId: z
+    .number()
+    .optional()
+    .describe('The member whose record has the cause, the elections and the stalls.'),
   elections: z.array(electionSchema).describe('Between the last contact and the end.'),
   stalls: z.array(stallSchema).describe('Between the last contact and the end.'),
 })
@@ -41,11 +45,15 @@ export const sessionSchema = z.object({
   clientAddress: z
     .string()
     .nullable()
-    .describe('Of its open connection, or else of its last one to the answering server.'),
+    .describe('Of its open connection, or else of its last one that a member knows.'),
   user: z
     .string()
     .optional()
     .describe('The stored user of that connection, as `user:NAME`. Only an administrator sees it.'),
+  identities: z
+    .array(z.string())
+    .optional()
+    .describe('Its logins, such as `digest:NAME`, if it has any. Only an administrator sees them.'),
   isConsole: z
     .boolean()
     .optional()
@@ -65,12 +73,12 @@ export const sessionsQuerySchema = z.object({
     .max(1_024)
     .optional()
     .describe(
-      'A part of the ID, address or user, or a path at or below which a live session has an ephemeral node.',
+      'A part of the ID, address or identities, or a path at or below which a live session has an ephemeral node.',
     ),
   limit: z.coerce.number().int().min(1).max(1_000).default(100),
   after: z
     .string()
-    .regex(/^(0x[\da-f]{1,16}|\d{1,15})$/)
+    .regex(/^(0x[\da-f]{1,16}|\d{1,15}(-0x[\da-f]{1,16})?)$/)
     .optional()
     .describe('The `next` of the previous page.'),
 })
@@ -78,7 +86,7 @@ export const sessionsQuerySchema = z.object({
 const unaskedServerIds = z
   .array(z.number())
   .optional()
-  .describe('The members that did not report their connections.')
+  .describe('The members that did not report their sessions.')
 
 /** Live sessions are ordered by ID, and ended ones newest first. */
 export const sessionPageSchema = z.object({

@@ -7,8 +7,10 @@ import { accessRefusalSchema, affectedClientSchema } from '../contract/access.ts
 import { memberRoleSchema } from '../contract/ensemble.ts'
 import { seriesSampleSchema } from '../contract/series.ts'
 import { serverProfileSchema } from '../contract/servers.ts'
+import { sessionEndCauseSchema } from '../contract/sessions.ts'
 import { stallSchema } from '../contract/timeline.ts'
 import { limitSubjectSchema } from '../contract/traffic.ts'
+import { isUnreachable, memberIdsOf } from './member-poll.ts'
 
 /** No member sends a longer list. The work of merging lists grows faster than their length. */
 const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).max(2_048)
@@ -47,14 +49,39 @@ const eventsSchema = z.object({
   stalls: listOf(stallSchema.omit({ startedAt: true }).extend({ startedAtMs: z.number() })),
 })
 
-const sessionSchema = z.object({
-  id: z.string().regex(/^\d{1,20}$/),
+const clientSchema = z.object({
   address: z.string(),
   user: z.string().optional(),
+  identities: listOf(z.string()).optional(),
+})
+
+const sessionSchema = clientSchema.extend({
+  id: z.string().regex(/^\d{1,20}$/),
   timeoutMs: z.number(),
   isLocal: z.boolean(),
   silentMs: z.number(),
   watchCount: z.number(),
+})
+
+const verdictSchema = z.object({
+  // A later release may know further causes.
+  cause: sessionEndCauseSchema.catch('unknown'),
+  explanation: z.string(),
+  askServerId: z.number().optional(),
+})
+
+const endReportSchema = sessionSchema.pick({ id: true, timeoutMs: true, isLocal: true }).extend({
+  state: z.enum(['expired', 'closed', 'ended']),
+  atMs: z.number(),
+  wasMissed: z.boolean(),
+  ephemeralCount: z.number().optional(),
+  lastContactMs: z.number().optional(),
+  client: clientSchema.optional(),
+  holderId: z.number().optional(),
+  verdict: verdictSchema,
+  holderVerdict: verdictSchema,
+  elections: eventsSchema.shape.elections,
+  stalls: eventsSchema.shape.stalls,
 })
 
 const usageSchema = z.object({
@@ -128,7 +155,18 @@ const schemas = {
     periods: listOf(periodSchema),
     events: eventsSchema.optional().catch(undefined),
   }),
-  sessions: z.object({ sessions: listOf(sessionSchema), localCount: z.number() }),
+  sessions: z.object({
+    sessions: listOf(sessionSchema),
+    localCount: z.number(),
+    disconnected: listOf(sessionSchema).optional(),
+    disconnectedLocalCount: z.number().optional(),
+  }),
+  'ended-sessions': z.object({ ends: z.array(z.tuple([sessionSchema.shape.id, z.int()])) }),
+  'end-reports': z.object({
+    nowMs: z.number(),
+    wallOffsetMs: z.int(),
+    reports: listOf(endReportSchema),
+  }),
   'end-session': z.object({ isEnding: z.boolean() }),
   traffic: trafficSchema,
   refusals: z.object({
@@ -146,7 +184,7 @@ const schemas = {
   }),
 }
 
-type AnswerTo<Question extends MemberQuestion> = z.infer<(typeof schemas)[Question['type']]>
+export type AnswerTo<Question extends MemberQuestion> = z.infer<(typeof schemas)[Question['type']]>
 
 /** The member may be this server. Never rejects. */
 export async function askMember<Question extends MemberQuestion>(
@@ -158,4 +196,30 @@ export async function askMember<Question extends MemberQuestion>(
   if (typeof answer === 'string') return answer
   const { data } = schemas[question.type].safeParse(answer)
   return (data as AnswerTo<Question> | undefined) ?? 'unsupported'
+}
+
+export interface Answers<Question extends MemberQuestion> {
+  /** In the order of the members' IDs. */
+  readonly answerById: ReadonlyMap<number, AnswerTo<Question>>
+  readonly unaskedServerIds: number[]
+}
+
+/** Asks every member, including this server, except those in `skippedIds` and those that count as unreachable. */
+export async function askMembers<Question extends MemberQuestion>(
+  parts: ServerParts,
+  question: Question,
+  skippedIds: readonly number[] = [],
+): Promise<Answers<Question>> {
+  const ids = memberIdsOf(parts)
+  const answers = await Promise.all(
+    ids.map(async (id) =>
+      skippedIds.includes(id) || isUnreachable(parts, id)
+        ? 'unreachable'
+        : await askMember(parts, id, question),
+    ),
+  )
+  const answerById = new Map<number, AnswerTo<Question>>()
+  for (const [at, answer] of answers.entries())
+    if (typeof answer !== 'string') answerById.set(ids[at]!, answer)
+  return { answerById, unaskedServerIds: ids.filter((id) => !answerById.has(id)) }
 }

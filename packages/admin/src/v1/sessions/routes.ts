@@ -8,8 +8,10 @@ import { HttpError } from '../../http-error.ts'
 import type { Session, SessionDetail } from '../contract/sessions.ts'
 import { logRequest } from '../maintenance/routes.ts'
 import { serve } from '../serve-route.ts'
+import { treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
 import { endSession } from './end-session.ts'
+import { describeEnded } from './ended-sessions.ts'
 import {
   allEphemerals,
   browsablePaths,
@@ -21,7 +23,7 @@ import { connectionsAfter } from './session-connections.ts'
 import { endedPage, livePage, searchedPage } from './session-pages.ts'
 import { bounded, sessionPaths } from './session-paths.ts'
 import { sessionFilter } from './session-search.ts'
-import { endedSessionView, liveSessionView } from './session-view.ts'
+import { liveSessionView } from './session-view.ts'
 
 export function registerSessions(app: AdminApp, context: AdminContext, users: Users): void {
   registerEnd(app, context)
@@ -29,18 +31,19 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
   serve(app, 'GET /v1/sessions', async (request) => {
     const { state, search, limit, after } = request.query
     if (state !== 'live') requirePastAccess(request, 'The list of ended sessions')
+    else if (after?.includes('-') === true)
+      throw treeError('BAD_ARGUMENTS', 'This cursor belongs to a list of ended sessions.')
     const parts = context.requireParts()
-    const diagnosis = parts.views.diagnosis.records
-    const { partitions } = parts.core
+    const { partitions, inspection } = parts.core
     const filter = search === undefined ? undefined : await filterOf(request, search)
     let page
-    if (state !== 'live') page = endedPage(diagnosis, state, { limit, after }, filter)
+    if (state !== 'live') page = await endedPage(parts, state, { limit, after }, filter)
     else if (filter === undefined) page = await livePage(parts, limit, after)
     else page = await searchedPage(parts, { limit, after }, filter)
     const sessions = page.sessions.map((it) =>
       redacted(request, partitions ? withPartitionedCounts(it, partitions) : it),
     )
-    return { serverId: diagnosis.serverId, ...page, sessions }
+    return { serverId: inspection.serverId, ...page, sessions }
   })
 
   serve(app, 'GET /v1/sessions/:id', async (request) => {
@@ -58,7 +61,9 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
 
 /** As in the traffic report, only an administrator sees who a client is. */
 function redacted<View extends Session>(request: FastifyRequest, session: View): View {
-  return requireUser(request).isAdministrator ? session : { ...session, user: undefined }
+  return requireUser(request).isAdministrator
+    ? session
+    : { ...session, user: undefined, identities: undefined }
 }
 
 async function withAllGroups(
@@ -108,16 +113,21 @@ async function sessionDetail(
   id: SessionId,
 ): Promise<SessionDetail> {
   const parts = context.requireParts()
-  const diagnosis = parts.views.diagnosis.records
   const { inspection } = parts.core
   const { bySessionId, unaskedServerIds } = await connectionsAfter(parts, id && id - 1n, 1)
   const live = liveSessionView(parts, id, bySessionId.get(id))
   if (live !== undefined)
     return { ...live, ...sessionPaths(request, context, inspection.replica, id), unaskedServerIds }
   requirePastAccess(request, `Session ${formatSessionId(id)} is not live. The record of its end`)
-  const ended = diagnosis.sessions.ended().find((it) => it.id === id)
+  const { sessions, unaskedServerIds: silentIds } = await describeEnded(
+    parts,
+    [id],
+    unaskedServerIds,
+  )
+  const [ended] = sessions
   if (ended !== undefined)
-    return { ...endedSessionView(diagnosis, ended), ephemerals: [], watches: [] }
-  const message = `This server has no record of session ${formatSessionId(id)}. It may have ended long ago or before this server started. Try another member.`
+    return { ...ended, ephemerals: [], watches: [], unaskedServerIds: silentIds }
+  const missing = silentIds.map((it) => ` Server ${it} did not report its sessions.`).join('')
+  const message = `There is no record of session ${formatSessionId(id)}. It may have ended long ago, or before the servers started.${missing}`
   throw new HttpError(404, 'NO_SESSION', message)
 }

@@ -1,12 +1,12 @@
 /** One page of the live or the ended sessions. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
-import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
 import type { ServerParts } from '@quorate/server/features/index'
 import type { Session, SessionPage } from '../contract/sessions.ts'
+import { describeEnded, findEnds, newestFirst } from './ended-sessions.ts'
 import { connectionsAfter } from './session-connections.ts'
 import type { SessionFilter } from './session-search.ts'
-import { endedSessionView, liveSessionIds, liveSessionView } from './session-view.ts'
+import { liveSessionIds, liveSessionView } from './session-view.ts'
 
 type Page = Omit<SessionPage, 'serverId'>
 
@@ -15,9 +15,9 @@ interface Position {
   readonly after: string | undefined
 }
 
-/** A member reports at most 2,048 sessions at once. */
-const searchStepCount = 2_000
-const searchStepsMax = 25
+/** So many sessions fit into a member's answer, even with long identities. */
+const searchStepCount = 1_000
+const searchStepsMax = 50
 
 export async function livePage(parts: ServerParts, limit: number, after = '0'): Promise<Page> {
   const cursor = BigInt(after)
@@ -63,28 +63,27 @@ export async function searchedPage(
   }
 }
 
-export function endedPage(
-  diagnosis: ServerDiagnosis,
+/** The cursor is the time of an end and the session's ID, so it is valid on every member. */
+export async function endedPage(
+  parts: ServerParts,
   state: 'expired' | 'ended',
-  { limit, after = 'Infinity' }: Position,
+  { limit, after }: Position,
   filter: SessionFilter | undefined,
-): Page {
-  const all = diagnosis.sessions
-    .ended()
-    .filter((it) => state === 'ended' || it.state === state)
-    .filter(
-      ({ id, connection }) =>
-        filter?.matches({
-          id: formatSessionId(id),
-          clientAddress: connection?.address ?? null,
-          user: connection?.user,
-        }) ?? true,
-    )
-  const rest = all.filter(({ ordinal }) => ordinal < Number(after))
+): Promise<Page> {
+  // An ended session has no ephemeral nodes.
+  if (filter !== undefined && filter.search === undefined)
+    return { total: 0, sessions: [], next: null, isPartial: false }
+  const search = filter?.search ?? { text: '', seesUsers: false }
+  const found = await findEnds(parts, { ...search, isExpiredOnly: state === 'expired' })
+  const [at = Infinity, id = 0] = after?.split('-') ?? []
+  const cursor = { at: Number(at), id: BigInt(id) as SessionId }
+  const rest = found.ends.filter((end) => newestFirst(cursor, end) < 0)
+  const ids = rest.slice(0, limit).map((end) => end.id)
+  const last = rest.length > limit ? rest[limit - 1] : undefined
   return {
-    total: all.length,
-    sessions: rest.slice(0, limit).map((ended) => endedSessionView(diagnosis, ended)),
-    next: rest.length > limit ? String(rest[limit - 1]!.ordinal) : null,
-    ...(filter && { isPartial: filter.isPartial }),
+    total: found.ends.length,
+    ...(await describeEnded(parts, ids, found.unaskedServerIds)),
+    next: last === undefined ? null : `${last.at}-${formatSessionId(last.id)}`,
+    ...(filter && { isPartial: false }),
   }
 }

@@ -1,5 +1,9 @@
 /** Turns the text of a search into a test of sessions. It finds only what the user may see. */
 import { pathProblem } from '@quorate/protocol/client/path'
+import {
+  matchesSearch,
+  type SessionSearch,
+} from '@quorate/server/features/diagnosis/session-reports'
 import type { FastifyRequest } from 'fastify'
 import { requireGrants, requireUser } from '../../access/access.ts'
 import type { Session } from '../contract/sessions.ts'
@@ -10,7 +14,9 @@ import type { UserClient } from '../users/user-client.ts'
 import type { Users } from '../users/users.ts'
 
 export interface SessionFilter {
-  readonly matches: (session: Pick<Session, 'id' | 'clientAddress' | 'user'>) => boolean
+  readonly matches: (session: Session) => boolean
+  /** Undefined in a search for a path. */
+  readonly search?: SessionSearch
   /** Whether some nodes below the path were not read. */
   readonly isPartial: boolean
 }
@@ -24,7 +30,8 @@ export function sessionFilter(
 ): (request: FastifyRequest, text: string) => Promise<SessionFilter> {
   const scan = limited(scansMax, 'searches')
   return async (request, text) => {
-    if (!text.startsWith('/')) return textFilter(text, requireUser(request).isAdministrator)
+    if (!text.startsWith('/'))
+      return textFilter({ text, seesUsers: requireUser(request).isAdministrator })
     const path = text.replace(/(?<=.)\/$/, '')
     const problem = pathProblem(path)
     if (problem !== undefined)
@@ -34,14 +41,12 @@ export function sessionFilter(
   }
 }
 
-function textFilter(text: string, seesUsers: boolean): SessionFilter {
-  const wanted = text.toLowerCase()
+function textFilter(search: SessionSearch): SessionFilter {
   return {
+    search,
     isPartial: false,
-    matches: ({ id, clientAddress, user }) =>
-      [id, clientAddress, seesUsers ? user : undefined].some(
-        (field) => field?.toLowerCase().includes(wanted) === true,
-      ),
+    matches: ({ id, clientAddress, user, identities }) =>
+      matchesSearch(search, id, { address: clientAddress ?? '', user, identities }),
   }
 }
 

@@ -1,16 +1,10 @@
-/** Live and ended sessions, in the form of the API. */
+/** Live sessions, in the form of the API. */
 import { formatSessionId, type SessionId } from '@quorate/protocol/txn/zxid'
-import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
-import { lastContactOf } from '@quorate/server/features/diagnosis/session-cause'
-import type { EndedSession } from '@quorate/server/features/diagnosis/session-records'
+import type { SessionClient } from '@quorate/server/features/diagnosis/session-cause'
+import { wallTimeOf } from '@quorate/server/features/diagnosis/wall-time'
 import type { ServerParts } from '@quorate/server/features/index'
 import type { Session } from '../contract/sessions.ts'
-import { electionView, stallView } from '../timeline/timeline-view.ts'
-import { wallTimeOf } from '../timeline/wall-time.ts'
 import type { Connection } from './session-connections.ts'
-
-/** The most elections, and the most stalls, that are shown with one session. */
-const eventsMax = 16
 
 /** The global sessions, this server's local ones and those in `connected`, in ascending order. */
 export function liveSessionIds(
@@ -29,61 +23,42 @@ export function liveSessionIds(
   return BigUint64Array.from([...global.keys(), ...new Set(local)]).toSorted()
 }
 
-/** Undefined if the session is not live. @param open its connection to any member */
+/** Undefined if the session is not live. @param last its open or last connection to any member */
 export function liveSessionView(
-  { core: { inspection }, views }: ServerParts,
+  { core: { inspection } }: ServerParts,
   id: SessionId,
-  open: Connection | undefined,
+  last: Connection | undefined,
 ): Session | undefined {
-  const diagnosis = views.diagnosis.records
   const { tree } = inspection.replica
-  // The session may have ended since its member answered.
-  if (open?.isLocal === false && tree.endOf(id) !== undefined) return undefined
-  const last = open
-    ? { ...open, lastContactMs: performance.now() - open.silentMs }
-    : diagnosis.sessions.lastConnectionOf(id)
-  const timeoutMs = open?.timeoutMs ?? tree.timeoutMsBySession.get(id) ?? last?.timeoutMs
+  const open = last?.isOpen === true ? last : undefined
+  // The session may have ended since its member answered, or while that member had no leader.
+  if (last?.isLocal === false && tree.endOf(id) !== undefined) return undefined
+  const localTimeoutMs = last?.isLocal === true ? last.timeoutMs : undefined
+  const timeoutMs = open?.timeoutMs ?? tree.timeoutMsBySession.get(id) ?? localTimeoutMs
   if (timeoutMs === undefined) return undefined
   return {
     id: formatSessionId(id),
-    state: open?.serverId === diagnosis.serverId ? 'connected' : 'not-connected-here',
+    state: open?.serverId === inspection.serverId ? 'connected' : 'not-connected-here',
     timeoutMs,
     isLocal: last?.isLocal ?? false,
     serverId: open?.serverId ?? null,
-    clientAddress: last?.address ?? null,
-    user: last?.user,
+    ...clientView(last),
     // Only a connection within the server's process has no port.
     ...(last?.address.endsWith(':0') === true && { isConsole: true }),
-    lastContactAt: last === undefined ? null : wallTimeOf(last.lastContactMs),
+    lastContactAt: last === undefined ? null : wallTimeOf(performance.now() - last.silentMs),
     ephemeralCount: tree.znodes.ephemeralCountOf(id),
     watchCount: open?.watchCount ?? null,
     end: null,
   }
 }
 
-export function endedSessionView(diagnosis: ServerDiagnosis, ended: EndedSession): Session {
-  const { verdict, window } = diagnosis.explain(ended)
-  const lastContactMs = lastContactOf(ended)
-  // The cause is unknown if the session may have moved on from here.
-  const ownId = ended.connection && verdict.cause !== 'unknown' ? diagnosis.serverId : null
+export function clientView(
+  client: SessionClient | undefined,
+): Pick<Session, 'clientAddress' | 'user' | 'identities'> {
+  const { address = null, user, identities = [] } = client ?? {}
   return {
-    id: formatSessionId(ended.id),
-    state: ended.state,
-    timeoutMs: ended.timeoutMs,
-    isLocal: ended.isLocal,
-    serverId: ended.holder?.kind === 'learner' ? ended.holder.serverId : ownId,
-    clientAddress: ended.connection?.address ?? null,
-    user: ended.connection?.user,
-    lastContactAt: lastContactMs === undefined ? null : wallTimeOf(lastContactMs),
-    ephemeralCount: ended.ephemeralCount ?? null,
-    watchCount: null,
-    end: {
-      at: wallTimeOf(ended.atMs),
-      cause: verdict.cause,
-      explanation: verdict.explanation,
-      askServerId: verdict.askServerId ?? null,
-      elections: window.elections.slice(-eventsMax).map(electionView),
-      stalls: window.stalls.slice(-eventsMax).map(stallView),
-    },
+    clientAddress: address,
+    user,
+    identities: identities.length > 0 ? [...identities] : undefined,
   }
 }

@@ -6,11 +6,11 @@ import {
   type ElectionEvent,
   type StallEvent,
 } from '@quorate/server/features/diagnosis/server-events'
+import { wallTimeOf } from '@quorate/server/features/diagnosis/wall-time'
 import type { Election, Stall, Timeline } from '../contract/timeline.ts'
 import type { MemberRecord } from './member-records.ts'
 import { mergedElections, mergedMembershipChanges } from './merged-events.ts'
 import { isBeforeStart, mergedRoles } from './merged-roles.ts'
-import { wallTimeOf } from './wall-time.ts'
 
 export function timelineView(
   diagnosis: ServerDiagnosis,

@@ -7,10 +7,10 @@ import { Card } from '../../components/card.tsx'
 import { Facts } from '../../components/facts.tsx'
 import { Empty, Loaded, Notice } from '../../components/states.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { PathLink } from '../../components/user-text.tsx'
+import { PathLink, UserText } from '../../components/user-text.tsx'
 import { formatCount, formatDateTime, formatDuration, unknownValue } from '../../format/format.ts'
 import { EndSessionButton } from './end-session.tsx'
-import { causeNames, ServerLink, StateBadge, UnaskedNotice } from './session-words.tsx'
+import { causeNames, ServerLink, StateBadge, UnaskedNotice, userOf } from './session-words.tsx'
 
 const refreshMs = 2_000
 
@@ -54,7 +54,9 @@ export function SessionView({ id }: { readonly id: string }) {
     <Loaded resource={resource}>
       {(session) => (
         <>
-          {session.serverId === null && <UnaskedNotice ids={session.unaskedServerIds} />}
+          {(session.serverId === null || session.end?.cause === 'unknown') && (
+            <UnaskedNotice ids={session.unaskedServerIds} isLive={session.end === null} />
+          )}
           <Summary session={session} reload={resource.reload} />
           {session.end === null ? (
             <Holdings session={session} />
@@ -74,7 +76,8 @@ function Summary({
   readonly session: SessionDetail
   readonly reload: () => void
 }) {
-  const { id, state, end, lastContactAt, user } = session
+  const { id, state, end, lastContactAt } = session
+  const user = userOf(session)
   const ending =
     end &&
     ([
@@ -99,7 +102,7 @@ function Summary({
           items={[
             ['Server', <ServerLink id={session.serverId} />],
             ['Client', <code>{session.clientAddress ?? unknownValue}</code>],
-            ...(user === undefined ? [] : [['User', user] as const]),
+            ...(user === undefined ? [] : [['User', <UserText text={user} />] as const]),
             ['Timeout', formatDuration(session.timeoutMs)],
             ['Scope', session.isLocal ? 'Local' : 'Global'],
             ['Last contact', lastContactAt === null ? unknownValue : formatDateTime(lastContactAt)],
@@ -180,7 +183,8 @@ function ListCard<Row>({ title, columns, rows, count, empty }: ListCardProps<Row
   )
 }
 
-function Disturbances({ end: { elections, stalls, cause } }: { readonly end: SessionEnd }) {
+function Disturbances({ end }: { readonly end: SessionEnd }) {
+  const { elections, stalls, cause, recordedByServerId } = end
   const title = 'Between the last contact and the end'
   const rows: Disturbance[] = [
     ...elections.map((election) => ({ ...election, what: `Election: ${election.reason}` })),
@@ -197,7 +201,11 @@ function Disturbances({ end: { elections, stalls, cause } }: { readonly end: Ses
       columns={disturbanceColumns}
       rows={rows}
       count={rows.length}
-      empty="This server saw no election and no stall."
+      empty={
+        <>
+          <ServerLink id={recordedByServerId} /> saw no election and no stall.
+        </>
+      }
     />
   )
 }

@@ -4,7 +4,7 @@ import { consoleLink } from '../../api/consoles.ts'
 import { ensemble } from '../../api/ensemble.ts'
 import { Badge, type Tone } from '../../components/badge.tsx'
 import { Notice } from '../../components/states.tsx'
-import { unknownValue } from '../../format/format.ts'
+import { formatServers, unknownValue } from '../../format/format.ts'
 import { serverName } from '../../format/roles.ts'
 
 type Look = readonly [label: string, tone: Tone]
@@ -27,7 +27,7 @@ export const causeNames: Readonly<Record<SessionEndCause, string>> = {
   'not-resumed': 'Never resumed',
   'server-stalled': 'The server stalled',
   'contact-too-late': 'Contact came too late',
-  unknown: 'Unknown to this server',
+  unknown: 'Unknown',
 }
 
 export interface SessionProps {
@@ -56,12 +56,27 @@ export function ServerLink({ id }: { readonly id: number | null | undefined }) {
   return <span class="nowrap">{link === undefined ? name : <a href={link}>{name}</a>}</span>
 }
 
-export function UnaskedNotice({ ids = [] }: { readonly ids: readonly number[] | undefined }) {
+/** A stored user also has a digest identity, which adds nothing to its name. */
+export function userOf({ user, identities }: Session): string | undefined {
+  return user ?? identities?.join(', ')
+}
+
+interface UnaskedProps {
+  readonly ids: readonly number[] | undefined
+  readonly isLive: boolean
+}
+
+export function UnaskedNotice({ ids = [], isLive }: UnaskedProps) {
   if (ids.length === 0) return null
-  return (
+  return isLive ? (
     <Notice title={`${ids.map((id) => serverName(id)).join(', ')} did not report any connections`}>
       A session in the state Unknown may be connected to a server that is unreachable, or that runs
       Apache ZooKeeper.
+    </Notice>
+  ) : (
+    <Notice title={`${formatServers(ids)} did not report any ended sessions`}>
+      Only the server that a session last used knows its client and the cause of its end. A server
+      cannot report them if it is unreachable, or runs Apache ZooKeeper or an earlier release.
     </Notice>
   )
 }

@@ -1,6 +1,7 @@
 /** The list of sessions, or the one that the address names: `#/sessions?id=0x1`. */
 import type { Session, SessionPage } from '@quorate/admin/v1/contract/sessions'
 import { useState } from 'preact/hooks'
+import { identity } from '../../api/identity.ts'
 import { useResource } from '../../api/use-resource.ts'
 import { href, navigate, route } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'
@@ -20,15 +21,19 @@ import {
   unknownValue,
 } from '../../format/format.ts'
 import { SessionView } from './session-view.tsx'
-import { causeNames, ServerLink, StateBadge, UnaskedNotice } from './session-words.tsx'
+import { causeNames, ServerLink, StateBadge, UnaskedNotice, userOf } from './session-words.tsx'
 
 const refreshMs = 2_000
 /** A search reads all sessions, or a subtree. */
 const searchRefreshMs = 15_000
 
-const nothingFound = {
-  empty: 'No session matches',
-  hint: 'A path finds the live sessions with an ephemeral node at or below it. Only an administrator can search for users.',
+function nothingFound() {
+  const users =
+    identity.value?.isAdministrator === true ? '' : ' Only an administrator can search for users.'
+  return {
+    empty: 'No session matches',
+    hint: `A path finds the live sessions with an ephemeral node at or below it.${users}`,
+  }
 }
 
 const lists = [
@@ -48,13 +53,13 @@ const lists = [
     value: 'ended',
     label: 'All ended',
     empty: 'No session has ended recently',
-    hint: 'The server remembers sessions that ended since its start.',
+    hint: 'Each server remembers the sessions that ended since its start.',
   },
 ] as const
 
 const userColumn: Column<Session> = {
   title: 'User',
-  cell: ({ user }) => user && <UserText text={user} />,
+  cell: (session) => <UserText text={userOf(session) ?? ''} />,
 }
 
 function commonColumns({ sessions, unaskedServerIds }: SessionPage): readonly Column<Session>[] {
@@ -75,7 +80,7 @@ function commonColumns({ sessions, unaskedServerIds }: SessionPage): readonly Co
         </>
       ),
     },
-    ...(sessions.some(({ user }) => user !== undefined) ? [userColumn] : []),
+    ...(sessions.some((session) => userOf(session) !== undefined) ? [userColumn] : []),
   ]
 }
 const liveColumns: readonly Column<Session>[] = [
@@ -160,13 +165,13 @@ function SessionList({ list, search }: ListProps) {
     query,
     refreshMs: search === '' ? refreshMs : searchRefreshMs,
   })
-  const { empty, hint } = search === '' ? list : nothingFound
+  const { empty, hint } = search === '' ? list : nothingFound()
   const next = resource.data?.next ?? undefined
   const paging = pageButtons(cursors, next, setCursors)
   const total = resource.data?.total ?? 0
   return (
     <>
-      <UnaskedNotice ids={resource.data?.unaskedServerIds} />
+      <UnaskedNotice ids={resource.data?.unaskedServerIds} isLive={list.value === 'live'} />
       {resource.data?.isPartial === true && (
         <Notice>
           The search left out some nodes or sessions, because of their ACLs or their number.

@@ -25,7 +25,14 @@ import type { RolePeriod } from './role-periods.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
 import type { EventReport } from './server-events.ts'
 import type { ServerProfile } from './server-profile.ts'
+import type { LastConnection, SessionClient } from './session-cause.ts'
 import { lastConnectionOf } from './session-records.ts'
+import {
+  clientOf,
+  endedSessions,
+  type EndedSessionsQuestion,
+  endReports,
+} from './session-reports.ts'
 import {
   countWatches,
   isWatchCountsQuestion,
@@ -43,15 +50,15 @@ export type MemberQuestion =
   | { readonly type: 'roles' }
   | { readonly type: 'traffic' }
   | { readonly type: 'sessions'; readonly after: string; readonly limit: number }
+  | ({ readonly type: 'ended-sessions' } & EndedSessionsQuestion)
+  | { readonly type: 'end-reports'; readonly ids: readonly string[] }
   | { readonly type: 'refusals' }
   | { readonly type: 'access-survey'; readonly patch: RulesPatch; readonly after: string }
   | { readonly type: 'access-review'; readonly subjectHash: string | undefined }
   | { readonly type: 'end-session'; readonly id: string; readonly moreIds?: readonly string[] }
 
-export interface ConnectedSession {
+export interface ConnectedSession extends SessionClient {
   readonly id: string
-  readonly address: string
-  readonly user?: string | undefined
   readonly timeoutMs: number
   readonly isLocal: boolean
   readonly silentMs: number
@@ -93,8 +100,13 @@ interface MemberAnswers {
     /** Those that a revocation of the subject has disconnected. */
     readonly sessionIds: readonly string[]
   }
-  /** The first sessions that are connected to the member, by ID. */
-  readonly sessions: { readonly sessions: readonly ConnectedSession[]; readonly localCount: number }
+  /** The first live sessions, by ID, that are or were connected to the member. */
+  readonly sessions: {
+    readonly sessions: readonly ConnectedSession[]
+    readonly localCount: number
+    readonly disconnected: readonly ConnectedSession[]
+    readonly disconnectedLocalCount: number
+  }
   /** `isEnding`: the member is the one that expires the session, and has not finished yet. */
   readonly 'end-session': { readonly isEnding: boolean }
 }
@@ -134,6 +146,8 @@ const pauseMsMax = 60_000
 /** Of Apache ZooKeeper's servers only the leader is reached, and it logs a stack trace. An upgrade of it causes an election. */
 const leaderPauseMsMax = 3_600_000
 const outagePauseMsMax = 1_000
+/** Release 0.9.0 does not know these questions. Its refusal would pause those that it does know, so it gets to answer another one. */
+const laterTypes: ReadonlySet<string> = new Set(['ended-sessions', 'end-reports'])
 const periodsMax = 2_048
 const sessionsMax = 2_048
 /** The most watches that are counted one by one. */
@@ -159,6 +173,16 @@ export class MemberReports {
       if (!isId(after) || typeof limit !== 'number') return undefined
       return this.#sessions(BigInt(after), Math.min(Math.max(0, limit), sessionsMax))
     },
+    'ended-sessions': ({ text, seesUsers, isExpiredOnly }) => {
+      if (typeof text !== 'string') return undefined
+      const question = {
+        text,
+        seesUsers: seesUsers === true,
+        isExpiredOnly: isExpiredOnly === true,
+      }
+      return endedSessions(this.#parts.diagnosis, question)
+    },
+    'end-reports': ({ ids }) => endReports(this.#parts.diagnosis, [ids].flat().filter(isId)),
     'watch-counts': (question) => {
       if (!isWatchCountsQuestion(question)) return undefined
       return countWatches(this.#parts.driver, this.#parts.partitions, question)
@@ -241,7 +265,15 @@ export class MemberReports {
     if (asking.inFlightCount === inFlightMax) return 'silent'
     asking.inFlightCount++
     const { pauseMs } = asking
-    const answer = await this.#parts.questions!.ask(serverId, question, answerMsMax)
+    const compatible = laterTypes.has(question.type) && {
+      type: 'can-enforce',
+      prefers: question.type,
+    }
+    const answer = await this.#parts.questions!.ask(
+      serverId,
+      { ...question, ...compatible },
+      answerMsMax,
+    )
     asking.inFlightCount--
     if (typeof answer !== 'string') asking.knownTypes.add(question.type)
     // Questions that were in flight together lengthen the pause only once.
@@ -287,21 +319,33 @@ export class MemberReports {
     const open = [...inspection.connections()].filter(
       (it) => inspection.connectionOf(it.sessionId) === it,
     )
-    const ids = BigUint64Array.from(open, (it) => it.sessionId).filter((id) => id > after)
-    const sessions = Array.from(ids.toSorted().subarray(0, limit), (id) => {
-      const connection = inspection.connectionOf(id as SessionId)!
-      const { address, user, timeoutMs, isLocal, lastContactMs } = lastConnectionOf(
-        connection,
-        undefined,
-      )
-      const held = gateway?.watchesOf(id as SessionId)
+    const records = this.#parts.diagnosis.sessions
+    const leftIds = records.disconnectedIds().filter((id) => !inspection.connectionOf(id))
+    const ids = BigUint64Array.from([...open.map((it) => it.sessionId), ...leftIds])
+    const sessions: ConnectedSession[] = []
+    const disconnected: ConnectedSession[] = []
+    const first = ids
+      .filter((id) => id > after)
+      .toSorted()
+      .subarray(0, limit)
+    for (const id of first as Iterable<SessionId>) {
+      const connection = inspection.connectionOf(id)
+      if (connection === undefined) {
+        disconnected.push(sessionOf(id, records.lastConnectionOf(id)!, 0))
+        continue
+      }
+      const held = gateway?.watchesOf(id)
       const watchCount = held
         ? watchCountOf(held.totalCount, held.entries())
         : watchCountOf(tree.watches.watchCountOf(connection), tree.watches.watchesOf(connection))
-      const silentMs = monotonicMs() - lastContactMs
-      return { id: String(id), address, user, timeoutMs, isLocal, silentMs, watchCount }
-    })
-    return { sessions, localCount: open.filter((it) => it.session?.isLocal === true).length }
+      sessions.push(sessionOf(id, lastConnectionOf(connection, undefined), watchCount))
+    }
+    return {
+      sessions,
+      localCount: open.filter((it) => it.session?.isLocal === true).length,
+      disconnected,
+      disconnectedLocalCount: leftIds.filter((id) => records.lastConnectionOf(id)!.isLocal).length,
+    }
   }
 
   #traffic(): TrafficReport {
@@ -348,6 +392,12 @@ export class MemberReports {
 
 function isId(text: unknown): text is string {
   return typeof text === 'string' && /^\d{1,20}$/.test(text)
+}
+
+function sessionOf(id: SessionId, last: LastConnection, watchCount: number): ConnectedSession {
+  const { timeoutMs, isLocal, lastContactMs } = last
+  const silentMs = monotonicMs() - lastContactMs
+  return { id: String(id), ...clientOf(last), timeoutMs, isLocal, silentMs, watchCount }
 }
 
 /** @param entryCount counts a persistent watch twice */

@@ -133,7 +133,10 @@ export class ServerDiagnosis implements ServerObserver, TraceContext {
 
   explain(ended: EndedSession): { readonly verdict: Verdict; readonly window: EventWindow } {
     const window = this.events.between(windowStartOf(ended), ended.atMs)
-    return { window, verdict: verdictOf(ended, window, this.#options.config.tickTimeMs) }
+    return {
+      window,
+      verdict: verdictOf(ended, window, this.#options.config.tickTimeMs, this.serverId),
+    }
   }
 
   // Events of the server.

@@ -14,11 +14,16 @@ export type EndCause =
   | 'contact-too-late'
   | 'unknown'
 
-/** The last connection of a session to this server. Times are on the monotonic clock. */
-export interface LastConnection {
+export interface SessionClient {
   readonly address: string
   /** `user:NAME`, if the client has logged in as a stored user. */
   readonly user?: string | undefined
+  /** All its logins, as the traffic report names them. A member of release 0.9.0 does not report them. */
+  readonly identities?: readonly string[] | undefined
+}
+
+/** The last connection of a session to this server. Times are on the monotonic clock. */
+export interface LastConnection extends SessionClient {
   readonly timeoutMs: number
   readonly isLocal: boolean
   readonly lastContactMs: number
@@ -39,6 +44,8 @@ export interface EndFacts {
   readonly wasRequested?: boolean
   readonly connection: LastConnection | undefined
   readonly holder: SessionHolder | undefined
+  /** Whether the leader has named this server as the holder. Default false. */
+  readonly isHolder?: boolean
 }
 
 export interface Verdict {
@@ -57,42 +64,51 @@ export function lastContactOf({ connection, holder }: EndFacts): number | undefi
   return holder?.kind === 'learner' ? holder.reportedAtMs : connection?.lastContactMs
 }
 
-/** @param window the events between the last contact and the end */
-export function verdictOf(facts: EndFacts, window: EventWindow, tickTimeMs: number): Verdict {
+/**
+ * @param window the events between the last contact and the end
+ * @param serverId of this server, or 0 if it is standalone. An explanation names it, because any member may show the explanation.
+ */
+export function verdictOf(
+  facts: EndFacts,
+  window: EventWindow,
+  tickTimeMs: number,
+  serverId = 0,
+): Verdict {
   const { connection, holder } = facts
+  const server = serverId === 0 ? 'the server' : `server ${serverId}`
   if (facts.state === 'closed')
     return { cause: 'closed-by-client', explanation: 'The client closed the session.' }
   if (facts.wasRequested === true)
     return { cause: 'ended-by-administrator', explanation: 'An administrator ended the session.' }
   if (holder?.kind === 'learner') {
-    const explanation = `The session was last connected to server ${holder.serverId}, which reported no contact for the last ${facts.atMs - holder.reportedAtMs} ms. That server's log and API have the cause.`
+    const explanation = `The session was last connected to server ${holder.serverId}, which reported no contact for the last ${facts.atMs - holder.reportedAtMs} ms. That server's log has the cause.`
     return { cause: 'unknown', explanation, askServerId: holder.serverId }
   }
   if (holder?.kind === 'nobody') {
-    const explanation =
-      "No client used the session during this server's term. A client that loses its connection in a leader change must reconnect within its timeout."
+    const explanation = `No client used the session during the term of ${server}. A client that loses its connection in a leader change must reconnect within its timeout.`
     return { cause: 'not-resumed', explanation }
   }
-  if (connection === undefined)
-    return unknown('This server has no record of a connection of the session.')
-  if (facts.wasMissed) return missedVerdict(facts)
-  if (connection.closed === undefined) return openVerdict(facts, connection, window, tickTimeMs)
+  if (connection === undefined) return unknown('No connection of the session is on record.')
+  if (facts.wasMissed) return missedVerdict(facts, server)
+  if (connection.closed === undefined)
+    return openVerdict(facts, connection, window, tickTimeMs, server)
   // Only the leader knows that a global session was not resumed on another server.
-  const isCertain = facts.isLocal || holder !== undefined
-  const how = closeText(connection.closed, facts.atMs)
+  const isCertain = facts.isLocal || holder !== undefined || facts.isHolder === true
+  const how = closeText(connection.closed, facts.atMs, server)
   if (!isCertain && mayHaveMoved(facts, connection, window, tickTimeMs))
-    return unknown(`${how} The session may have continued on another server; ask the leader.`)
+    return unknown(`${how} The session may have continued on another server.`)
   if (connection.closed.kind === 'dropped' && connection.closed.code === 'CLIENT_OVERDUE')
-    return openVerdict(facts, connection, window, tickTimeMs)
+    return openVerdict(facts, connection, window, tickTimeMs, server)
   return {
     cause: connection.closed.kind === 'lost' ? 'connection-lost' : 'disconnected-by-server',
-    explanation: `${how} The client did not reconnect${isCertain ? '' : ' to this server'} in time.`,
+    explanation: `${how} The client did not reconnect${isCertain ? '' : ` to ${server}`} in time.`,
   }
 }
 
-function missedVerdict({ isLocal, connection, atMs }: EndFacts): Verdict {
-  if (!isLocal) return unknown('The session ended while this server was not part of the quorum.')
-  const how = connection?.closed === undefined ? '' : `${closeText(connection.closed, atMs)} `
+function missedVerdict({ isLocal, connection, atMs }: EndFacts, server: string): Verdict {
+  if (!isLocal) return unknown(`The session ended while ${server} was not part of the quorum.`)
+  const how =
+    connection?.closed === undefined ? '' : `${closeText(connection.closed, atMs, server)} `
   const explanation = `${how}A local session survives a leader change only if its connection does.`
   return { cause: 'disconnected-by-server', explanation }
 }
@@ -102,6 +118,7 @@ function openVerdict(
   connection: LastConnection,
   window: EventWindow,
   tickTimeMs: number,
+  server: string,
 ): Verdict {
   const { atMs, timeoutMs } = facts
   const { lastContactMs, isBacklogged } = connection
@@ -118,7 +135,7 @@ function openVerdict(
   // Heartbeats that arrived during an earlier stall have been read since, so such a stall does not explain silence.
   const mayBeUnread = overlapMs(pauses, atMs - tickTimeMs / 2, atMs) > 0
   if (isLearner && stalledMs > 0 && silentMs - (mayBeUnread ? stalledMs : 0) < timeoutMs) {
-    const explanation = `This server stalled for ${stalledMs} ms, during which it could not pass heartbeats to the leader.`
+    const explanation = `No heartbeats reached the leader, because ${server} stalled for ${stalledMs} ms.`
     return { cause: 'server-stalled', explanation }
   }
   if (silentMs < timeoutMs) {
@@ -156,7 +173,11 @@ function mayHaveMoved(
   return atMs > deadlineMs
 }
 
-function closeText(closed: NonNullable<LastConnection['closed']>, endMs: number): string {
+function closeText(
+  closed: NonNullable<LastConnection['closed']>,
+  endMs: number,
+  server: string,
+): string {
   const when = `${endMs - closed.atMs} ms before the end`
   if (closed.kind === 'lost') return `The client or the network closed the connection ${when}.`
   let why = 'it lost or changed its role'
@@ -164,7 +185,7 @@ function closeText(closed: NonNullable<LastConnection['closed']>, endMs: number)
     why = `${closed.code}: ${identifyingCodes.has(closed.code) ? 'see its log' : closed.reason}`
   else if (closed.reason !== undefined)
     why = `it could not be kept through a leader change, reason: ${closed.reason}`
-  return `This server closed the connection ${when} (${why}).`
+  return `The connection was closed by ${server}, ${when} (${why}).`
 }
 
 function unknown(explanation: string): Verdict {

@@ -9,14 +9,12 @@ import { TransientMap } from '@quorate/replica/collections/transient-map'
 import type { ClientConnection } from '@quorate/replica/connection/client-connection'
 import type { Disconnection, SessionEnding } from '@quorate/replica/monitoring/service-observer'
 import type { Tree } from '@quorate/tree/tree'
-import { identityName, userScheme } from '@quorate/tree/acl/identity'
+import { identityName, reportedLogins, userScheme } from '@quorate/tree/acl/identity'
 import { Recent } from '../../monitoring/recent.ts'
 import type { EndFacts, LastConnection } from './session-cause.ts'
 
 export interface EndedSession extends EndFacts {
   readonly id: SessionId
-  /** Counts the ended sessions, from 1. */
-  readonly ordinal: number
   /** Undefined if the session ended while this server had no active leader. */
   readonly ephemeralCount: number | undefined
 }
@@ -32,7 +30,6 @@ export class SessionRecords {
   readonly #expired = new Recent<EndedSession>(expiredMax)
   readonly #closed = new Recent<EndedSession>(closedMax)
   readonly #endRequestMsById = new Map<SessionId, number>()
-  #endedCount = 0
 
   /** Undefined if the session is connected to this server, or never was. */
   lastConnectionOf(id: SessionId): LastConnection | undefined {
@@ -43,11 +40,8 @@ export class SessionRecords {
     return Array.from(this.#disconnected.values(), ({ id }) => id)
   }
 
-  /** Newest first. */
   ended(): readonly EndedSession[] {
-    return [...this.#expired.list(), ...this.#closed.list()].toSorted(
-      (a, b) => b.ordinal - a.ordinal,
-    )
+    return [...this.#expired.list(), ...this.#closed.list()]
   }
 
   connected(id: SessionId): void {
@@ -74,7 +68,6 @@ export class SessionRecords {
     const connection = open === undefined ? last : lastConnectionOf(open, undefined)
     return this.#add({
       id,
-      ordinal: ++this.#endedCount,
       atMs,
       // The timeout that the client was last given may be shorter than the one in the session table.
       timeoutMs: open?.sessionTimeoutMs ?? timeoutMs,
@@ -101,7 +94,6 @@ export class SessionRecords {
     return gone.map(({ id, last }) =>
       this.#add({
         id,
-        ordinal: ++this.#endedCount,
         atMs,
         timeoutMs: last.timeoutMs,
         isLocal: last.isLocal,
@@ -135,6 +127,7 @@ export function lastConnectionOf(
   return {
     address: addressOf(connection),
     user: user && `${userScheme}:${identityName(user)}`,
+    identities: reportedLogins(connection.identities),
     timeoutMs: connection.sessionTimeoutMs,
     isLocal: connection.session?.isLocal ?? false,
     lastContactMs: connection.receivedAtMs,
