@@ -63,7 +63,7 @@ async function overview({ ui }: Shared, { members, connectString }: LocalEnsembl
   await using zk = new ZooKeeper(addressOf(leader, connectString))
   for (const name of ['a', 'b', 'c']) await zk.create(`/${name}`, 'hello')
   await page.getByRole('img', { name: /^Requests per second.*Writes: at most (?!0\.$)/ }).waitFor()
-  await page.getByText('No backups are scheduled.').waitFor()
+  await page.getByText('No backups are scheduled on this server.').waitFor()
   await page.getByRole('img', { name: /^Sessions over time\. Sessions: at most [1-9]/ }).waitFor()
   await assertAccessible(page)
   await screenshot(page, 'ensemble-overview')

@@ -18,7 +18,7 @@ export type Theme = 'light' | 'dark'
 
 export interface OpenOptions extends Pick<
   BrowserContextOptions,
-  'clientCertificates' | 'ignoreHTTPSErrors'
+  'clientCertificates' | 'ignoreHTTPSErrors' | 'timezoneId'
 > {
   readonly theme?: Theme
   readonly width?: number

@@ -2,7 +2,7 @@
 import type { GroupZxids } from '@quorate/log/backup/stored-backups'
 import type { BackupClock } from '../environment.ts'
 import type { ChainRecord } from './backup-record.ts'
-import type { ListedBackup } from './scheduled-backups.ts'
+import type { Listing } from './scheduled-backups.ts'
 
 /** The connection failed, the member closed it without an answer, or no answer arrived in time. */
 export type NoAnswer = 'unreachable' | 'unsupported' | 'silent'
@@ -65,7 +65,7 @@ const noPause: Pause = { durationMs: 0, untilMs: 0 }
 /** Apache ZooKeeper may log an error for each question, but a broken connection looks the same. So the pause doubles up to this. */
 const pauseMsMax = 3_600_000
 const backupMsMax = 6 * 3_600_000
-const listMsMax = 15_000
+export const listMsMax = 15_000
 
 export class BackupPeers {
   /** The ready members' answers to the last survey. */
@@ -115,19 +115,23 @@ export class BackupPeers {
     if ('problem' in answer) throw new Error(`Server ${serverId}: ${String(answer.problem)}`)
   }
 
-  async requestList(serverId: number): Promise<readonly ListedBackup[]> {
-    const answer = await this.#parts.members!.ask(serverId, { type: 'backup-list' }, listMsMax)
-    if (typeof answer === 'string')
-      throw new Error(`Server ${serverId}, which takes the backups, did not answer`)
-    if ('problem' in answer) throw new Error(`Server ${serverId}: ${String(answer.problem)}`)
-    return (answer as { readonly backups: readonly ListedBackup[] }).backups
+  /** Never rejects. */
+  async requestList(serverId: number): Promise<Listing> {
+    const answer = this.#runsApache(serverId)
+      ? 'unreachable'
+      : await this.#parts.members!.ask(serverId, { type: 'backup-list' }, listMsMax)
+    return typeof answer === 'string' ? { problem: 'It did not answer' } : (answer as Listing)
+  }
+
+  /** A question would make it log an error. The quorum ports of the other Apache ZooKeeper members are closed. */
+  #runsApache(serverId: number): boolean {
+    return this.#pauseById.get(serverId) !== noPause && serverId === this.#parts.apacheLeaderId()
   }
 
   async #ask(serverId: number): Promise<MemberReport | NoAnswer> {
-    const { members, apacheLeaderId, clock } = this.#parts
+    const { members, clock } = this.#parts
     const pause = this.#pauseById.get(serverId)
-    // It would log an error. The quorum ports of the other Apache ZooKeeper members are closed.
-    if (pause !== noPause && serverId === apacheLeaderId()) return 'unreachable'
+    if (this.#runsApache(serverId)) return 'unreachable'
     if (clock.monotonicMs < (pause?.untilMs ?? 0)) return 'unsupported'
     const answer = await members!.ask(serverId, { type: 'backups', from: this.#parts.serverId })
     if (typeof answer === 'object') this.#pauseById.set(serverId, noPause)

@@ -13,13 +13,24 @@ import { formatTime } from '@quorate/protocol/platform/message-parts'
 import { type DirectoryCalls, DirectoryError } from '../directory/directory-calls.ts'
 import { type BackupEnvironment, sleep } from '../environment.ts'
 import { BackupLineage } from './backup-lineage.ts'
-import { type BackupMembers, BackupPeers, isPreferred, type MemberReport } from './backup-peers.ts'
+import {
+  type BackupMembers,
+  BackupPeers,
+  isPreferred,
+  listMsMax,
+  type MemberReport,
+} from './backup-peers.ts'
 import { BackupRecord } from './backup-record.ts'
 import { BackupSource, type SourceParts } from './backup-source.ts'
 import type { BackupSettings, BackupStatus } from './backup-status.ts'
 import { BackupVolume, VolumeError } from './backup-volume.ts'
 import { BackupWriter, type Pace, type WriterParts } from './backup-writer.ts'
-import { isOverdue, type ListedBackup, type ScheduledBackups } from './scheduled-backups.ts'
+import {
+  isOverdue,
+  type ListedBackup,
+  type Listing,
+  type ScheduledBackups,
+} from './scheduled-backups.ts'
 
 export interface ScheduleParts extends SourceParts {
   readonly settings: BackupSettings
@@ -87,6 +98,8 @@ export class BackupSchedule implements ScheduledBackups {
   #failedArchiveAfterMs: number | undefined
   #failedBackupAfterMs: number | undefined
   #pruneProblem: string | undefined
+  /** The calls of `#withDirectory` that are in progress. */
+  #visitCount = 0
   #failedRoundCount = 0
   /** The length of the active member's pause between two rounds. */
   #pausePeriods = 1
@@ -199,15 +212,19 @@ export class BackupSchedule implements ScheduledBackups {
     await this.#peers.requestBackup(other.serverId).finally(() => this.#survey())
   }
 
-  async list(): Promise<readonly ListedBackup[]> {
-    if (this.#isActive) return await this.#listHere()
-    const { active } = this.#peers
-    if (active === undefined) throw new Error('No member takes the backups at the moment')
-    return await this.#peers.requestList(active.serverId)
+  async list(): Promise<ReadonlyMap<number, Listing>> {
+    const ids = new Set([this.#serverId, ...(this.#parts.members?.ids() ?? [])])
+    // A directory that hangs here must not hide the others' backups.
+    const late = sleep(this.#environment, listMsMax).then(() => ({
+      problem: 'Its backup directory did not respond',
+    }))
+    const ask = (id: number): Promise<Listing> =>
+      id === this.#serverId ? Promise.race([this.listForPeer(), late]) : this.#peers.requestList(id)
+    return new Map(await Promise.all(Array.from(ids, async (id) => [id, await ask(id)] as const)))
   }
 
-  /** Answers another member's question `backup-list`. */
-  async listForPeer(): Promise<object> {
+  /** Answers the question `backup-list`. */
+  async listForPeer(): Promise<Listing> {
     return await this.#listHere().then(
       (backups) => ({ backups }),
       (error: unknown) => ({ problem: this.#environment.describeError(error) }),
@@ -330,8 +347,17 @@ export class BackupSchedule implements ScheduledBackups {
   async #inspectVolume(): Promise<void> {
     const { current } = this.#record
     if (current?.last === undefined || !this.#volume.isUnchecked(current.history)) return
-    await this.#volume.check(current.history).catch(() => {})
-    if (!this.#isActive) this.#directory.close()
+    await this.#withDirectory(() => this.#volume.check(current.history)).catch(() => {})
+  }
+
+  /** Only the active member keeps the directory open, because that takes a process. */
+  async #withDirectory<Result>(read: () => Promise<Result>): Promise<Result> {
+    this.#visitCount++
+    try {
+      return await read()
+    } finally {
+      if (--this.#visitCount === 0 && !this.#isActive) this.#directory.close()
+    }
   }
 
   async #survey(): Promise<readonly MemberReport[]> {
@@ -438,9 +464,13 @@ export class BackupSchedule implements ScheduledBackups {
   }
 
   async #listHere(): Promise<readonly ListedBackup[]> {
-    if (!this.#isActive) throw new Error('Another member takes the backups now')
+    if (!this.#isLoaded || this.#isStopped) throw new Error('It is starting or stopping')
+    const { problem } = this.#parts.settings
+    if (problem !== undefined) throw new Error(problem)
+    // A new member has not learned the chain yet, and has taken no backup of it.
     const chain = this.#record.current?.history
-    const backups = chain === undefined ? [] : await this.#directory.call('restorable', chain)
+    if (chain === undefined) return []
+    const backups = await this.#withDirectory(() => this.#directory.call('restorable', chain))
     return backups.map(({ path, manifest: { fromMs, untilMs, bytes } }) => ({
       path,
       fromMs,

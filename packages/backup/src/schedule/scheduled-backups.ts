@@ -27,6 +27,9 @@ export interface ListedBackup {
   readonly bytes: number
 }
 
+/** The backups of the current chain in one member's directory, oldest first, or why they are not known. */
+export type Listing = { readonly backups: readonly ListedBackup[] } | { readonly problem: string }
+
 export interface ScheduledBackups {
   readonly status: BackupStatus
   /**
@@ -34,9 +37,6 @@ export interface ScheduledBackups {
    * @throws Error whose message has the cause
    */
   takeNow(): Promise<void>
-  /**
-   * Has the active member read the backups of the current chain from its directory, oldest first. The caller must check the answer.
-   * @throws Error whose message has the cause
-   */
-  list(): Promise<readonly ListedBackup[]>
+  /** Has every member read its directory, because each may have its own. The caller must check the answers. Never rejects. */
+  list(): Promise<ReadonlyMap<number, Listing>>
 }

@@ -51,6 +51,14 @@ export function formatDateTime(epochMs: number): string {
   return `${formatDate(epochMs)} ${formatTime(epochMs)}`
 }
 
+/** Such as `2026-03-01T14:03:59.250+01:00`. Commands read this as the same moment. */
+export function formatExactTime(epochMs: number): string {
+  const aheadMinutes = -new Date(epochMs).getTimezoneOffset()
+  const minutes = Math.abs(aheadMinutes)
+  const zone = `${aheadMinutes < 0 ? '-' : '+'}${twoDigits(Math.floor(minutes / 60))}:${twoDigits(minutes % 60)}`
+  return new Date(epochMs + aheadMinutes * 60_000).toISOString().replace('Z', zone)
+}
+
 /** @param nowMs the server's time where it is known, since the browser's clock may differ */
 export function formatAgo(epochMs: number, nowMs: number = Date.now()): string {
   const ageMs = nowMs - epochMs

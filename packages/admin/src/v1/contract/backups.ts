@@ -37,14 +37,22 @@ export const backupListSchema = z.object({
   backups: z
     .array(
       z.object({
-        path: z.string().describe("The backup's folder on the server that takes the backups."),
+        path: z.string().describe("The backup's folder on one of the members in `serverIds`."),
         fromMs: z.number().describe('The earliest time that it can restore.'),
         untilMs: z
           .number()
           .describe('The latest such time. It is earlier until logs are archived.'),
         bytes: z.number().describe('The size of its snapshot.'),
+        serverIds: z
+          .array(z.number())
+          .optional()
+          .describe('The members whose backup directory has it.'),
       }),
     )
     .describe('Those of the current history, oldest first.'),
+  unlisted: z
+    .array(z.object({ serverId: z.number(), problem: z.string() }))
+    .optional()
+    .describe('The members whose backup directory could not be read.'),
 })
 export type BackupList = z.infer<typeof backupListSchema>

@@ -7,6 +7,9 @@ const ownSettings = [
   /^(?:server\.\d+|myid|peerType|quorate\.(?:advertise|bootstrap|join|zone))$/,
 ]
 
+/** Each member may have its own path, but all or none should have one. */
+const ownPaths: ReadonlySet<string> = new Set(['quorate.backup.dir'])
+
 interface MemberValue {
   readonly id: number
   readonly value: string | null
@@ -29,6 +32,7 @@ export function differencesOf(servers: readonly ServerEntry[]): ServerDifference
       // A default that has no effect on a member follows from another setting, which is listed.
       return grouped(name, isConfigured ? values : values.filter(({ value }) => value !== null))
     })
+    .filter(({ name, values }) => !ownPaths.has(name) || values.some(({ value }) => value === null))
   return [grouped('version', versions), ...settings].filter(({ values }) => values.length > 1)
 }
 

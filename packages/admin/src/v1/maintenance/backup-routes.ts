@@ -2,8 +2,9 @@
 import { formatZxid } from '@quorate/protocol/txn/zxid'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
-import { type BackupList, backupListSchema, type Backups } from '../contract/backups.ts'
+import type { BackupList, Backups } from '../contract/backups.ts'
 import { serve } from '../serve-route.ts'
+import { mergedListings } from './backup-list.ts'
 import { logRequest } from './routes.ts'
 
 /** The errors of `POST /v1/backups` and `GET /v1/backups/list`. */
@@ -40,14 +41,13 @@ export function registerBackups(app: AdminApp, context: AdminContext): void {
 }
 
 async function readList(context: AdminContext): Promise<BackupList> {
-  const backups = context.requireParts().views.backups.schedule
-  try {
-    return backupListSchema.parse({ backups: (await backups?.list()) ?? [] })
-  } catch (error) {
-    const reason = (error as Error).message.replace(/\.$/, '')
-    const message = `Cannot list the backups. ${reason}. Use "quorate backup --list DIRECTORY".`
-    throw new HttpError(503, 'BACKUP_FAILED', message)
-  }
+  const listings = await context.requireParts().views.backups.schedule?.list()
+  const list = mergedListings(listings ?? new Map())
+  if (list.unlisted.length !== listings?.size) return list
+  const reasons = list.unlisted.map(({ serverId, problem }) =>
+    serverId === 0 ? problem : `Server ${serverId}: ${problem}`,
+  )
+  throw new HttpError(503, 'BACKUP_FAILED', `Cannot list the backups. ${reasons.join(' ')}`)
 }
 
 function backupsView(context: AdminContext): Backups {

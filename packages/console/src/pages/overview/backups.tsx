@@ -20,7 +20,7 @@ import {
   formatDuration,
   unknownValue,
 } from '../../format/format.ts'
-import { BackupList } from './backup-list.tsx'
+import { BackupList, RestorableTime } from './backup-list.tsx'
 
 const refreshMs = 3_000
 /** The request lasts until the backup is verified. */
@@ -53,7 +53,7 @@ function Summary({ backups }: { readonly backups: Backups }) {
   if (schedule === null) {
     return (
       <p class="muted">
-        No backups are scheduled. To schedule them, set{' '}
+        No backups are scheduled on this server. To schedule them, set{' '}
         <code class="nowrap">quorate.backup.dir</code> on every server. To download one now, run{' '}
         <code class="nowrap">quorate backup FILE</code>.
       </p>
@@ -73,7 +73,7 @@ function Summary({ backups }: { readonly backups: Backups }) {
           ['Taken at', last === null ? unknownValue : formatDateTime(last.timeMs)],
           [
             'Restorable until',
-            archivedUntilMs === null ? unknownValue : formatDateTime(archivedUntilMs),
+            archivedUntilMs === null ? unknownValue : <RestorableTime timeMs={archivedUntilMs} />,
           ],
           [
             'Schedule',

@@ -35,7 +35,7 @@ export async function backupFeature(
     questions: {
       backups: ({ from }) => backups.schedule?.reportTo(Number(from)),
       backup: () => backups.schedule?.takeForPeer(),
-      'backup-list': () => backups.schedule?.listForPeer(),
+      'backup-list': () => backups.schedule?.listForPeer() ?? { backups: [] },
     },
     services: { backupStatus: () => backups.status },
   }
