@@ -216,10 +216,10 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     moved.abandon()
     const resumed = await RawSession.open(other.port, moved)
 
-    const accountOf = (member: Served) =>
+    const endsOn = (member: Served) =>
       Promise.all([silent, lost].map(({ sessionId }) => endedSession(member, sessionId)))
-    for (const member of ensemble.members) await accountOf(member)
-    const account = await accountOf(holder)
+    for (const member of ensemble.members) await endsOn(member)
+    const account = await endsOn(holder)
     assert.deepEqual(
       account.map(({ serverId, end }) => [serverId, end?.cause, end?.askServerId]),
       [
@@ -227,7 +227,7 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
         [holder.id, 'connection-lost', null],
       ],
     )
-    for (const member of [leader, other]) assert.deepEqual(await accountOf(member), account)
+    for (const member of [leader, other]) assert.deepEqual(await endsOn(member), account)
     resumed.send(OpCode.closeSession, noBody, undefined)
     for (const member of ensemble.members)
       assert.equal((await endedSession(member, moved.sessionId)).state, 'closed')
@@ -244,7 +244,7 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
       holder,
       path,
       sessionDetailSchema,
-      (it) => it.end !== null && it.unaskedServerIds?.length === 0,
+      (each) => each.end !== null && each.unaskedServerIds?.length === 0,
     )
     assert.equal(serverId, other.id)
     assert.match(end!.cause, /^(client-silent|disconnected-by-server)$/)
