@@ -49,7 +49,8 @@ export class SettledStates implements AsyncDisposable {
       this.#unreported = undefined
       report(subtreeJson(this.#copy, options.skipsUnreadable))
       await this.#changes.until(() => this.#unreported !== undefined, 'watch')
-      while (this.#settlesInMs > 0) await this.#pause(this.#settlesInMs)
+      for (let leftMs = this.#settlesInMs; leftMs > 0; leftMs = this.#settlesInMs)
+        await this.#pause(leftMs)
     }
   }
 
