@@ -36,7 +36,7 @@ meanwhile is a conflict. Existing nodes keep their ACLs.`,
     prune: {
       help: "delete the nodes that the source lacks, except ephemeral nodes and recipes' own",
     },
-    force: { help: 'prune even if the source has almost nothing in common with the subtree' },
+    force: { help: 'prune even if the source seems incomplete, or unrelated to the subtree' },
     acl: aclOption("the ACL of new nodes (default: their parent's, or their protected siblings')"),
     json: { help: 'print the result as JSON' },
     ...writeLimitOptions,

@@ -45,7 +45,7 @@ and never deletes a node or lowers a sequence counter.`,
     },
     ...writeLimitOptions,
     'dry-run': {
-      help: 'validate the file and print the differences, including values; write nothing',
+      help: 'validate the file and list the nodes that differ, without values; write nothing',
     },
     ...sessionOptions,
   },
@@ -53,7 +53,7 @@ and never deletes a node or lowers a sequence counter.`,
   exitCodes: {
     0: 'the import is complete',
     1: 'it failed',
-    [conflictExitCode]: 'another client changed a node meanwhile',
+    [conflictExitCode]: 'another client created or deleted a node meanwhile',
   },
   parse(values, [file = ''], { given }): ImportArguments {
     if (file === '') throw new Error('Name one file to import, or "-" for standard input')

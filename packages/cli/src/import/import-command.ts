@@ -1,7 +1,6 @@
 /** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
 import { counted } from '@quorate/data-tools/reporting'
 import { commandAdvice } from '@quorate/data-tools/subtree/import-advice'
-import { shownValueLimits } from '@quorate/data-tools/subtree/live-tree'
 import { checkObstacles, SubtreeImport } from '@quorate/data-tools/subtree/subtree-import'
 import { splitReasonOf } from '@quorate/data-tools/subtree/write-probes'
 import { type Command, defineCommand } from '../arguments/command.ts'
@@ -33,12 +32,13 @@ async function work(
     const reporter = { ...messages, startProgress }
     const subtree = new SubtreeImport(file.content, { ...options, advice }, reporter)
     await withSession(options, messages, async (zk, credentials) => {
-      const plan = await subtree.plan(zk, options.isDryRun ? shownValueLimits : undefined)
+      const plan = await subtree.plan(zk)
       if (!options.isDryRun) {
         await subtree.run(zk, plan, { isAuthenticated: hasLogin(credentials), isApproved: false })
         return
       }
-      printSteps(plan, output, { showsValues: true })
+      // Values may be secrets, and a pipeline's log is kept.
+      printSteps(plan, output, { showsValues: false })
       checkObstacles(plan.ephemeralObstacles())
       const reason = await splitReasonOf(zk, plan, options)
       if (reason !== undefined)

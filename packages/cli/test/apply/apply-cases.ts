@@ -1,8 +1,11 @@
 /** What `quorate apply` guarantees on Quorate, on a partitioned ensemble and on Apache ZooKeeper. */
 import assert from 'node:assert/strict'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { it } from 'node:test'
 import { creatorAcl, Perms, type ZooKeeper } from '@quorate/client'
 import { config } from '@quorate/recipes'
+import { disabledIdsCodec } from '@quorate/recipes/discovery/disabled-mark'
 import { ApplyScene, type Files, numberedFiles } from './apply-scene.ts'
 
 type Interference = (zk: ZooKeeper, root: string) => Promise<unknown>
@@ -25,6 +28,8 @@ export function applyCases(address: () => string): void {
   test('never shows a concurrent reader half of a change', atomicity)
   test('writes no unchanged node, and so fires none of their watches', unchanged)
   test('prunes, but keeps the nodes of sessions and recipes, and their ancestors', pruning)
+  test('prunes nothing below the empty directory of a missing submodule', submodule)
+  test('puts no disabled instance of a service back into rotation', rotation)
   test("gives a new node its parent's ACL, and leaves existing ACLs", inheritance)
   test("adds its values to a configuration's history, and gives no other node one", versions)
   test('says so first if a change exceeds one request, and deletes last', oversized)
@@ -107,6 +112,33 @@ async function pruning(scene: ApplyScene): Promise<void> {
     'live/member': 'up',
   })
   assert.equal((await scene.apply({ config: '1' }, '--check', '--prune')).code, 0)
+}
+
+async function submodule(scene: ApplyScene): Promise<void> {
+  const files = { a: '1', 'module/b': '1', 'other/c': '1' }
+  const applyWithEmpty = (name: string, present: Files, ...flags: string[]) => {
+    scene.write(present)
+    mkdirSync(join(scene.directory, name))
+    return scene.run('apply', scene.directory, scene.root, '--prune', ...flags)
+  }
+  await scene.applied(files)
+  const rest = { a: '2', 'other/c': '1' }
+  const { notices } = await applyWithEmpty('module', rest)
+  assert.match(notices.join(), /module is empty.*DIRECTORY_EMPTY/)
+  assert.deepEqual(await scene.files(), files)
+  assert.equal((await applyWithEmpty('new', files)).code, 0)
+  assert.equal((await applyWithEmpty('module', rest, '--force')).code, 0)
+  await scene.applied({ a: '2', 'other/.gitkeep': '' }, '--prune')
+  assert.deepEqual(Object.keys(await scene.files()), ['a', 'other'])
+}
+
+async function rotation(scene: ApplyScene): Promise<void> {
+  const path = `${scene.root}/web`
+  await scene.applied({ 'web/.gitkeep': '' })
+  await scene.zk.set(path, ['one'], { codec: disabledIdsCodec })
+  await scene.applied({ 'web/.gitkeep': '' }, '--prune')
+  await scene.applied({ web: '' })
+  assert.deepEqual(await scene.zk.get(path, { codec: disabledIdsCodec }), ['one'])
 }
 
 async function inheritance(scene: ApplyScene): Promise<void> {

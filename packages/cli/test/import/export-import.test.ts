@@ -152,19 +152,41 @@ describe('export and import', () => {
     assert.equal(await zk.exists('/none'), null)
   })
 
-  it('show the differences in a dry run, and overwrite in one transaction', async () => {
+  it('show no value in a dry run, and overwrite in one transaction', async () => {
     const nodes = ['/shown', '/shown/a', '/shown/b'].map((path) => ({ path, data: 'new\n' }))
     const file = JSON.stringify({ format: 'quorate-export', version: 3, root: '/shown', nodes })
     await zk.create('/shown', Buffer.from('new\n'))
     await zk.create('/shown/a', Buffer.from('old\n'))
     const overwrite = ['--existing', 'overwrite']
     const { output } = await imported(file, ...overwrite, '--dry-run')
-    assert.match(output, /^update \/shown\/a\n[^]*\n-old\n\+new\ncreate \/shown\/b\n/)
+    assert.match(output, /^update \/shown\/a\ncreate \/shown\/b\nDry run: [^\n]*\n$/)
     const kept = await imported(file, '--existing', 'skip', '--dry-run')
     assert.match(kept.output, /^keep \/shown\/a \(differs: value\)\ncreate /)
     assert.equal((await imported(file, ...overwrite)).code, 0)
     const [root, a, b] = await Promise.all(nodes.map(({ path }) => zk.exists(path)))
     assert.deepEqual([root!.version, a!.mzxid], [0, b!.czxid])
+  })
+
+  it('overwrite the nodes that another client changes or creates meanwhile', async () => {
+    const names = ['changed', 'raised', 'created', 'equal']
+    const nodes = ['/busy', ...names.map((name) => `/busy/${name}`)].map((path) => ({
+      path,
+      data: 'file',
+      version: path === '/busy/raised' ? 2 : 0,
+    }))
+    const file = JSON.stringify({ format: 'quorate-export', version: 3, root: '/busy', nodes })
+    for (const { path } of nodes.slice(0, 3)) await zk.create(path, Buffer.from('old'))
+    await using proxy = await WriteProxy.start(server.connectString)
+    proxy.beforeNext(async () => {
+      for (const name of ['changed', 'raised', 'raised', 'raised'])
+        await zk.set(`/busy/${name}`, Buffer.from('theirs'))
+      await zk.create('/busy/created', Buffer.from('theirs'))
+      await zk.create('/busy/equal', Buffer.from('file'))
+    })
+    const { code, output } = await imported(file, '--existing=overwrite', '--server', proxy.address)
+    assert.match(output, /has just changed \/busy\/changed.*\n.*overwrote 5 existing nodes/)
+    for (const { path } of nodes) assert.equal(await zk.get(path, { codec: 'utf8' }), 'file')
+    assert.deepEqual([code, (await zk.exists('/busy/equal'))!.version], [0, 0])
   })
 
   it('report a refused write, and still remove the temporary ACL entries', async () => {

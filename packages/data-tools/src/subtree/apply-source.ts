@@ -17,6 +17,8 @@ export interface ApplySource {
   readonly root: string
   /** Every path, parents first, with whether it has children. */
   readonly isParentByPath: ReadonlyMap<string, boolean>
+  /** The nodes whose directories are empty, which may be the remains of an incomplete checkout. */
+  readonly barePaths: ReadonlySet<string>
   /** A file cannot tell null from an empty value. */
   readonly knowsNull: boolean
   /** An undefined `acl` leaves the choice to `new-acls.ts`. */
@@ -50,7 +52,8 @@ export function directorySource(files: readonly DirectoryNode[], target: Target)
   })
   const isParentByPath = new Map(nodes.map(({ path }) => [path, false]))
   for (const { path } of nodes.slice(1)) isParentByPath.set(parentOf(path), true)
-  return { root, isParentByPath, knowsNull: false, nodes: () => nodes }
+  const bare = files.filter(({ isBare }) => isBare).map(({ path }) => movedPath(path, '/', root))
+  return { root, isParentByPath, barePaths: new Set(bare), knowsNull: false, nodes: () => nodes }
 }
 
 /** @throws SubtreeError IMPORT_FILE_INVALID */
@@ -71,6 +74,7 @@ export function exportSource(
   return {
     root,
     isParentByPath: new Map(counts.map(([path, count]) => [moved(path), count > 0])),
+    barePaths: new Set(),
     knowsNull: true,
     *nodes() {
       for (const node of content.nodes()) {

@@ -30,6 +30,8 @@ export interface DirectoryNode {
   readonly data: Uint8Array | undefined
   /** The source, for messages. */
   readonly file: string
+  /** Set for a directory without any node, value or `.gitkeep`. Git leaves one for a submodule that is not checked out. */
+  readonly isBare?: true
 }
 
 export interface DirectoryOptions {
@@ -90,15 +92,18 @@ class DirectoryReader {
       throw unreadable(file, reasonOf(cause), cause)
     })
     const value = entries.find(({ name }) => name === valueFileName)
+    const children = this.#childrenOf(directory, entries)
     if (value === undefined) {
+      const isKept = entries.some(({ name }) => name === keepFileName)
+      const isBare = !isKept && children.length === 0
       this.#size.addNode(path, 0)
-      this.nodes.push({ path, data: undefined, file })
-      this.hasFiles ||= path !== '/' && entries.some(({ name }) => name === keepFileName)
+      this.nodes.push({ path, data: undefined, file, ...(isBare && { isBare }) })
+      this.hasFiles ||= path !== '/' && isKept
     } else {
       const place = this.#placeOf(directory, value)
       this.#addFile(path, place, statOf(place))
     }
-    for (const [name, entry] of this.#childrenOf(directory, entries)) {
+    for (const [name, entry] of children) {
       const place = this.#placeOf(directory, entry)
       const stats = statOf(place)
       if (stats.isDirectory())

@@ -24,7 +24,7 @@ export interface SeenNode {
   readonly hash: string | undefined
 }
 
-export interface ValueLimits {
+interface ValueLimits {
   /** The memory for whole values. */
   readonly keptBytesMax: number
   /** How much of any other value is kept. */

@@ -1,6 +1,8 @@
 /** Makes a subtree equal to a directory or an export file. It writes values only: existing nodes keep their ACLs and types. */
 import type { Acl } from '@quorate/client'
 import { hasCode } from '@quorate/client/zookeeper-error'
+import { parentOf } from '@quorate/protocol/client/path-relations'
+import { isRecipeValue } from '@quorate/recipes/foundation/recipe-nodes'
 import { counted, type Reporter } from '../reporting.ts'
 import type { CounterLimits } from '../undo/sequence-counters.ts'
 import type { ApplySource, SourceNode } from './apply-source.ts'
@@ -16,7 +18,7 @@ import { writeFailure } from './write-failure.ts'
 
 export interface ApplyOptions extends CounterLimits {
   readonly prunes: boolean
-  /** Prunes even if the source seems unrelated. */
+  /** Prunes even if the source seems unrelated or incomplete. */
   readonly isForced: boolean
   /** The ACL of new nodes. */
   readonly defaultAcl?: readonly Acl[] | undefined
@@ -89,6 +91,12 @@ export class SubtreeApply {
         'APPLY_UNRELATED',
         `The source has almost nothing in common with ${plan.root}, and --prune would delete ${counted(pruning.deleted.length, 'node')}, such as ${pruning.deleted.at(-1)}. Nothing was written. Check both paths. If they are right, pass --force.`,
       )
+    const emptied = pruning.deleted.map(parentOf).find((path) => this.#source.barePaths.has(path))
+    if (!this.#options.isForced && emptied !== undefined)
+      return new SubtreeError(
+        'DIRECTORY_EMPTY',
+        `The directory for ${emptied} is empty, as that of a submodule is until it is checked out, and --prune would delete the nodes below it. Nothing was written. If that is right, put a .gitkeep file in the directory, or pass --force.`,
+      )
     const [obstacle] = plan.ephemeralObstacles()
     if (obstacle !== undefined)
       return refused(
@@ -115,7 +123,7 @@ export class SubtreeApply {
     const writer = new SubtreeWriter(zk, {
       ...this.#options,
       isAuthenticated,
-      keepsNewNodes: false,
+      onConflict: 'fail',
       splitting(reason) {
         progress.clear()
         reporter.warn(splitWarning(reason))
@@ -168,7 +176,8 @@ export class SubtreeApply {
 
   #valueOf({ data }: SourceNode, { value, stat, type }: SeenNode): WantedNode['data'] {
     if (this.#source.knowsNull || data?.length) return data
-    // A container's value belongs to a recipe, as the list of a service's disabled instances does.
+    if (value && isRecipeValue(value)) return undefined
+    // A container's value belongs to a recipe too.
     if (data === undefined && (!this.#options.prunes || type === 'container')) return undefined
     return value === null || stat?.dataLength === 0 ? undefined : noBytes
   }

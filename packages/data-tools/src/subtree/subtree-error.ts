@@ -14,7 +14,7 @@ export type SubtreeErrorCode =
   | 'EXPORT_NAME_REFUSED'
   /** The directory or one of its files is missing or cannot be read. Nothing was written. */
   | 'DIRECTORY_UNREADABLE'
-  /** The directory has no files to apply. Check the path and the checkout. Nothing was written. */
+  /** The directory has no files to apply, or `--prune` would delete the nodes of an empty subdirectory. Check the path and the checkout. Nothing was written. */
   | 'DIRECTORY_EMPTY'
   /** A file cannot be a node because of its name, type or size, or the target of its link. Nothing was written. */
   | 'DIRECTORY_FILE_REFUSED'

@@ -8,7 +8,7 @@ import type { CounterLimits } from '../undo/sequence-counters.ts'
 import type { ExportContent, Outline } from './export-content.ts'
 import type { Client, ExportedNode } from './export-format.ts'
 import type { Existing, ImportAdvice } from './import-advice.ts'
-import { LiveTree, type ValueLimits } from './live-tree.ts'
+import { LiveTree } from './live-tree.ts'
 import { MissingSequences, sequenceAfter } from './missing-sequences.ts'
 import { checkPlacement, movedPath } from './node-placement.ts'
 import { SubtreeError } from './subtree-error.ts'
@@ -28,7 +28,7 @@ export interface ImportOptions extends CounterLimits {
 
 export interface ImportRun {
   readonly isAuthenticated: boolean
-  /** Whether the user has approved this plan. Then even a node that is to be kept may not appear. */
+  /** Whether the user has approved this plan. Otherwise `existing` also decides about the nodes that change meanwhile. */
   readonly isApproved: boolean
 }
 
@@ -62,10 +62,10 @@ export class SubtreeImport {
   }
 
   /** @throws SubtreeError IMPORT_NODE_EXISTS; ZooKeeperError */
-  async plan(zk: Client, valueLimits?: ValueLimits): Promise<SubtreePlan> {
+  async plan(zk: Client): Promise<SubtreePlan> {
     const { root } = this
     const { existing, defaultAcl } = this.#options
-    const live = new LiveTree(zk, valueLimits)
+    const live = new LiveTree(zk)
     // The root of the whole tree always exists, so there only its children can conflict.
     const isTop = (path: string): boolean => (root === '/' ? parentOf(path) === '/' : path === root)
     await live.readSubtree(root, existing === 'fail' ? this.#paths().filter(isTop) : this.#paths())
@@ -92,7 +92,7 @@ export class SubtreeImport {
     const writer = new SubtreeWriter(zk, {
       ...this.#options,
       isAuthenticated: run.isAuthenticated,
-      keepsNewNodes: existing === 'skip' && !run.isApproved,
+      onConflict: run.isApproved ? 'fail' : existing,
       splitting(reason) {
         progress.clear()
         say(`The import is not one transaction, because ${reason}.`)

@@ -130,7 +130,10 @@ export function ancestorNodes(
     .map((path) => ({ path, data, acl, type: 'persistent', needsCreate: true, isAncestor: true }))
 }
 
-function changesOf({ data, acl, version = 0 }: WantedNode, seen: SeenNode): readonly Change[] {
+export function changesOf(
+  { data, acl, version = 0 }: WantedNode,
+  seen: SeenNode,
+): readonly Change[] {
   const changes: Change[] = []
   if (data !== undefined && !hasValue(seen, data)) changes.push('value')
   if (acl !== undefined && !isDeepStrictEqual(seen.acl, acl)) changes.push('ACL')

@@ -14,13 +14,15 @@ import { hasCode } from '@quorate/client/zookeeper-error'
 import type { Progress } from '../reporting.ts'
 import { type CounterLimits, raiseCounter } from '../undo/sequence-counters.ts'
 import type { Client } from './export-format.ts'
+import type { Existing } from './import-advice.ts'
+import { LiveTree } from './live-tree.ts'
 import { multiBytes, StepSender, type Write, writeOf } from './step-sender.ts'
-import type { Step, WantedNode } from './subtree-plan.ts'
+import { changesOf, type Step, type WantedNode } from './subtree-plan.ts'
 
 export interface WriterOptions extends CounterLimits {
   readonly isAuthenticated: boolean
-  /** Whether a node that another client has created since the plan is kept. Otherwise it is a conflict. */
-  readonly keepsNewNodes: boolean
+  /** What becomes of a node that another client has created or changed since the plan. */
+  readonly onConflict: Existing
   /** Called before the first write, if there is more than one transaction. */
   readonly splitting: (reason: string) => void
 }
@@ -125,8 +127,10 @@ export class SubtreeWriter {
       if (refusal === undefined) break
       if (refusal.code === 'BadArguments' && writes.length > 1)
         return await this.#split(spansUnitsReason)
-      if (refusal.code === 'NodeExists' && this.#mayBeKept(refusal.path, writes))
-        return await this.#split(`another client has just created ${refusal.path}`)
+      if (writes.some(({ step }) => step.path === refusal.path && this.#tolerates(refusal, step))) {
+        const event = refusal.code === 'NodeExists' ? 'created' : 'changed'
+        return await this.#split(`another client has just ${event} ${refusal.path}`)
+      }
       if (!isLost(refusal)) throw refusal
       if (attempt < attemptsMax) continue
       if (this.#batch.bytes <= batchBytesMax || writes.length === 1) throw refusal
@@ -153,13 +157,19 @@ export class SubtreeWriter {
     }
   }
 
-  #mayBeKept(path: string | undefined, writes: readonly Write[]): boolean {
-    return writes.some(
-      ({ step }) =>
-        step.path === path &&
-        step.action === 'create' &&
-        (this.#options.keepsNewNodes || step.node.isAncestor === true),
-    )
+  /** Whether the error shows a change by another client that is no reason to fail. */
+  #tolerates(error: unknown, step: Step): boolean {
+    const { onConflict } = this.#options
+    if (step.action !== 'create') return onConflict === 'overwrite' && hasCode(error, 'BadVersion')
+    return hasCode(error, 'NodeExists') && (onConflict !== 'fail' || step.node.isAncestor === true)
+  }
+
+  /** Only a write that raises a version has to depend on the node's state, if conflicts are overwritten. */
+  #relaxed(write: Write): Write {
+    const { step } = write
+    if (this.#options.onConflict !== 'overwrite' || step.action !== 'update') return write
+    if (step.changes.includes('version')) return write
+    return writeOf({ ...step, seen: { ...step.seen, stat: undefined } }, undefined, this.#options)
   }
 
   async #split(reason: string): Promise<void> {
@@ -175,7 +185,8 @@ export class SubtreeWriter {
   }
 
   /** Resolves when another write may be started. */
-  async #stream(write: Write): Promise<void> {
+  async #stream(planned: Write): Promise<void> {
+    const write = this.#relaxed(planned)
     if (write.step.action === 'delete' && !this.#isDeleting) {
       this.#isDeleting = true
       await this.#drain()
@@ -244,10 +255,26 @@ export class SubtreeWriter {
       await this.#sender.sendAlone(write)
     } catch (error) {
       this.#failed(write, error)
-      if (hasCode(error, 'NodeExists') && this.#mayBeKept(step.path, [write]))
-        return this.#count(step, 'keep')
+      if (step.action !== 'delete' && this.#tolerates(error, step))
+        return await this.#resolveConflict(step)
       if (step.action !== 'delete' || !hasCode(error, 'NoNode')) throw error
     }
+    this.#done(write)
+  }
+
+  /** Keeps the node, or compares it again and overwrites what differs, apart from its version. */
+  async #resolveConflict(step: Exclude<Step, { action: 'delete' }>): Promise<void> {
+    const { path, node } = step
+    if (this.#options.onConflict !== 'overwrite' || node.isAncestor)
+      return this.#count(step, 'keep')
+    const live = new LiveTree(this.#zk)
+    await live.read([path])
+    const seen = live.get(path)
+    if (seen === undefined) throw new ZooKeeperError('NoNode', { path })
+    const changes = changesOf({ ...node, version: 0 }, seen)
+    const update = { action: 'update', path, node, seen, changes } as const
+    const write = this.#relaxed(writeOf(update, undefined, this.#options))
+    await this.#sender.sendAlone(write)
     this.#done(write)
   }
 
@@ -292,6 +319,8 @@ export class SubtreeWriter {
       const set = async (): Promise<void> => {
         try {
           if (!isConnected) return void this.unsecuredPaths.push(path)
+          if (this.#options.onConflict === 'overwrite')
+            return void (await this.#zk.setAcl(path, acl))
           if (czxid !== undefined && (await this.#zk.getAcl(path)).stat.czxid !== czxid)
             throw new ZooKeeperError('BadVersion', { path })
           await this.#zk.setAcl(path, acl, { version: aversion })

@@ -37,6 +37,7 @@ const versionPattern = /^0\d{9}$/
 /** The names of members and lock nodes start with a UUID, in Curator's or kazoo's spelling. */
 const ownNodePattern = /^(_c_)?[\da-f]{8}(-?[\da-f]{4}){3}-?[\da-f]{12}/
 const recordPattern = /^\{"version":\d+,.*"firings":\[/
+const disabledHead = '{"version":1,"disabled":['
 /** The list of firings starts within this many bytes, because only one key of 128 characters precedes it. */
 const recordHeadBytes = 1_024
 
@@ -50,6 +51,11 @@ export function recipeNodesAmong(children: readonly ListedChild[]): ReadonlySet<
     (child) => child.type !== 'persistent' || hasLayout(child, childByName),
   )
   return new Set(own.map(({ name }) => name))
+}
+
+/** Whether a value is the list of a service's disabled instances. Its node may be an ordinary one. */
+export function isRecipeValue(data: Uint8Array): boolean {
+  return utf8Decode(data, 0, Math.min(data.length, disabledHead.length)) === disabledHead
 }
 
 function hasLayout(child: ListedChild, siblings: ChildByName): boolean {
