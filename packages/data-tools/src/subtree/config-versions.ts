@@ -28,7 +28,7 @@ export async function planConfigVersions(
 ): Promise<ConfigVersions> {
   const opsByPath = new Map<string, readonly MultiOp[]>()
   const gapPaths: string[] = []
-  await inParallel([...plan.writes().filter(updatesParent)], async (step) => {
+  await inParallel(plan.writes().filter(updatesParent).toArray(), async (step) => {
     if (isParentByPath.has(historyPathOf(step.path))) return
     if (!(await unless(hasHistory(zk, step.path), 'NoNode', 'NoAuth'))) return
     const ops = await unless(historyOperations(zk, step), 'NoNode', 'NoAuth')
