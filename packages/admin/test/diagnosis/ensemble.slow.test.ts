@@ -135,6 +135,17 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
         ({ members }) => members![second.id - 1].problem !== null,
       )
 
+      for (const member of ensemble.members.filter((each) => each !== second))
+        await fetchUntil(
+          member,
+          '/v1/ensemble',
+          ensembleSchema,
+          ({ health, failureTolerance, members }) =>
+            health === 'degraded' &&
+            failureTolerance === 0 &&
+            members[second.id - 1].role === 'unreachable',
+        )
+
       await second.restart()
       await ensemble.settled()
       const after = await agreedTimeline(ensemble)

@@ -148,6 +148,14 @@ describe('merged roles', () => {
     assert.equal(rolesOfThird(leader, partitioned, record(3)), rolesOfThird(leader, record(3)))
   })
 
+  it('do not believe a leader that wakes up after it was replaced', () => {
+    const starts = [search('STARTUP', [0, 0], { to: 1 })]
+    const stalls = [{ kind: 'event-loop' as const, startedAtMs: 25_000, durationMs: 15_000 }]
+    const periods = [period(2, 'leader', 0, 40_100), period(3, 'unreachable', 40_001, 43_001)]
+    const woken = record(2, { elections: starts, stalls }, periods)
+    assert.equal(rolesOfThird(leader, woken, record(3)), rolesOfThird(leader, record(3)))
+  })
+
   it('leave a gap where nobody saw the member', () => {
     const periods = [period(3, 'follower', 0, 10), period(3, 'unreachable', 20, 30)]
     assert.equal(

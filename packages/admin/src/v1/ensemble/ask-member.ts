@@ -147,6 +147,7 @@ const schemas = {
   srvr: z.object({
     text: z.string(),
     risks: listOf(z.string()).optional(),
+    failureTolerance: z.number().optional(),
     undoFromMsByGroup: z.record(z.string(), z.number()).nullish(),
   }),
   load: z.object({ nowMs: z.int(), samples: listOf(seriesSampleSchema) }),

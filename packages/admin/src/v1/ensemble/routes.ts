@@ -4,7 +4,7 @@ import { parseAutopilot } from '@quorate/server/four-letter-words/autopilot-answ
 import type { ServerParts } from '@quorate/server/features/index'
 import { autopilotReport } from '@quorate/server/four-letter-words/autopilot-word'
 import { loadIntervalMs } from '@quorate/server/features/diagnosis/load-samples'
-import { type MemberReach, undoReachOf } from '@quorate/server/monitoring/undo-reach'
+import { undoReachOf } from '@quorate/server/monitoring/undo-reach'
 import { maySeePast, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import type { Autopilot } from '../contract/autopilot.ts'
@@ -25,18 +25,23 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const deletes = new LargeDeletes(context)
   const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
-  const reaches = new MemberPoll<MemberReach>(async ({ id }, parts) => {
+  const reports = new MemberPoll(async ({ id }, parts) => {
     if (probes.resultOf(id)?.version?.includes('quorate') !== true) return undefined
     const answer = await askMember(parts, id, { type: 'srvr' })
-    return typeof answer === 'string' ? undefined : answer.undoFromMsByGroup
+    return typeof answer === 'string' ? undefined : answer
   })
+  const reportOf = (id: number | null) =>
+    id === null ? undefined : reports.resultOf(id, 3 * intervalMs)
 
   serve(app, 'GET /v1/ensemble', async () => {
-    for (const poll of [probes, reaches]) await poll.refresh(context.requireParts())
+    for (const poll of [probes, reports]) await poll.refresh(context.requireParts())
     const parts = context.requireParts()
-    const others = memberIdsOf(parts).map((id) => reaches.resultOf(id, 3 * intervalMs))
+    const others = memberIdsOf(parts).map((id) => reportOf(id)?.undoFromMsByGroup)
     const undoFromMs = undoReachOf([parts.core.inspection.undoReach, ...others])
-    return { ...ensembleView(context, parts, probes), undoFromMs }
+    const view = ensembleView(context, parts, probes)
+    const failureTolerance =
+      view.failureTolerance ?? reportOf(view.leaderId)?.failureTolerance ?? null
+    return { ...view, failureTolerance, undoFromMs }
   })
 
   serve(app, 'GET /v1/timeline', async (request) => {

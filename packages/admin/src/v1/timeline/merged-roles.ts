@@ -57,34 +57,46 @@ function ownPeriodsOf({ serverId, periods }: MemberRecord): RolePeriod[] {
   return periods.filter((it) => it.serverId === serverId)
 }
 
-/** What the members saw of each other, newest first. A member without a quorum may itself be partitioned, so its reports come last. */
+/**
+ * What the members saw of each other, newest first. The reports of a member come last if it had no quorum, because it may itself have been
+ * partitioned, and if it had just been paused, because it may have been replaced as the leader.
+ */
 function sightingsOf(records: readonly MemberRecord[]): RolePeriod[] {
   const sightings = records.flatMap((record) => {
     const terms = ownPeriodsOf(record).filter(({ role }) => isServing(role))
+    const pauses = pausesOf(record).map(({ fromMs, toMs }) => ({
+      fromMs,
+      toMs: toMs! + electionMsMax,
+    }))
+    const isReliableAt = (timeMs: number): boolean =>
+      terms.some((it) => covers(it, timeMs)) && !pauses.some((it) => covers(it, timeMs))
     return record.periods
       .filter(({ serverId }) => serverId !== record.serverId)
-      .map((period) => ({ period, rank: terms.some((it) => covers(it, period.fromMs)) ? 0 : 1 }))
+      .map((period) => ({ period, rank: isReliableAt(period.fromMs) ? 0 : 1 }))
   })
   return sightings
     .toSorted((a, b) => a.rank - b.rank || b.period.fromMs - a.period.fromMs)
     .map(({ period }) => period)
 }
 
-/** When the member may have been unreachable, according to its own record. */
-function absencesOf({ events }: MemberRecord, nowMs: number): Interval[] {
-  if (events === undefined) return [{ fromMs: -Infinity, toMs: undefined }]
-  const firstServedMs = events.elections[0]?.result?.atMs ?? Infinity
-  const pauses = events.stalls
-    .filter(
-      ({ kind, startedAtMs, durationMs }) =>
-        kind === 'event-loop' && startedAtMs + durationMs > firstServedMs,
-    )
+/** The stalls of the member's event loop, except those during its start. */
+function pausesOf({ events }: MemberRecord): Interval[] {
+  const firstServedMs = events?.elections[0]?.result?.atMs ?? Infinity
+  return (events?.stalls ?? [])
+    .filter(({ kind }) => kind === 'event-loop')
     .map(({ startedAtMs, durationMs }) => ({ fromMs: startedAtMs, toMs: startedAtMs + durationMs }))
+    .filter(({ toMs }) => toMs > firstServedMs)
+}
+
+/** When the member may have been unreachable, according to its own record. */
+function absencesOf(record: MemberRecord, nowMs: number): Interval[] {
+  const { events } = record
+  if (events === undefined) return [{ fromMs: -Infinity, toMs: undefined }]
   const searches = events.elections
     .filter(({ previous }) => previous !== undefined)
     .map(({ startedAtMs, result }) => ({ fromMs: startedAtMs, toMs: result?.atMs }))
     .filter(({ fromMs, toMs = nowMs }) => toMs - fromMs > electionMsMax)
-  return [...pauses, ...searches]
+  return [...pausesOf(record), ...searches]
 }
 
 /** The part of a period that lies in the interval, if there is one. */

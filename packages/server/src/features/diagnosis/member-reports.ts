@@ -80,6 +80,8 @@ interface MemberAnswers {
   readonly srvr: {
     readonly text: string
     readonly risks: readonly string[] | undefined
+    /** Only the leader knows it, and the text of a plain ensemble leaves it out. */
+    readonly failureTolerance: number | undefined
     readonly undoFromMsByGroup?: Readonly<Record<string, number>> | null | undefined
   }
   readonly 'watch-counts': WatchCounts
@@ -289,6 +291,7 @@ export class MemberReports {
     return {
       text: srvrAnswer(inspection),
       risks: inspection.openRisks,
+      failureTolerance: inspection.health.failureTolerance,
       undoFromMsByGroup: inspection.undoReach,
     }
   }
