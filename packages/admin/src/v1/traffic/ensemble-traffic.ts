@@ -11,7 +11,7 @@ import {
 import type { ServerParts } from '@quorate/server/features/index'
 import type { LimitList, Traffic, TrafficQuery, TrafficRates } from '../contract/traffic.ts'
 import { askMember } from '../ensemble/ask-member.ts'
-import { isUnreachable, MemberPoll, memberIdsOf } from '../ensemble/member-poll.ts'
+import { isUnreachable, MemberPoll, memberIdsOf, silenceOf } from '../ensemble/member-poll.ts'
 
 export interface Reports {
   readonly reports: readonly (TrafficReport & { readonly serverId: number })[]
@@ -43,6 +43,18 @@ export class TrafficPoll {
     })
     return { reports, unaskedServerIds }
   }
+}
+
+/** Names the members whose clients no limit affects. Never rejects. */
+export async function enforcementWarnings(parts: ServerParts): Promise<string[]> {
+  const asked = memberIdsOf(parts).map(async (id) => {
+    const late = silenceOf(parts, id)
+    const answer = await Promise.race([late, askMember(parts, id, { type: 'can-enforce' })])
+    return answer === 'unsupported'
+      ? `Server ${id} enforces no limits, because it runs Apache ZooKeeper.`
+      : []
+  })
+  return (await Promise.all(asked)).flat()
 }
 
 /** @param shorten returns the part of a path that the user may see */

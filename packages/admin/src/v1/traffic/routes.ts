@@ -18,7 +18,7 @@ import { serve } from '../serve-route.ts'
 import { browsablePrefixes } from '../sessions/partitioned-session.ts'
 import { changeSetting, readSetting, type StoredSetting } from '../stored-setting.ts'
 import type { Users } from '../users/users.ts'
-import { limitsInUse, mergedTraffic, TrafficPoll } from './ensemble-traffic.ts'
+import { enforcementWarnings, limitsInUse, mergedTraffic, TrafficPoll } from './ensemble-traffic.ts'
 import { checkSubject, refuseStrayPath } from './subject-check.ts'
 
 const stored: StoredSetting<readonly Limit[]> = {
@@ -73,7 +73,7 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
       throw new HttpError(400, 'LIMIT_INVALID', message)
     }
     let replaced: Limit | undefined
-    const warning = await users.useAsSuperuser(request, async (zk) => {
+    const subjectWarning = await users.useAsSuperuser(request, async (zk) => {
       if (limit.kind === 'path' && limit.subject !== replaces?.subject)
         await refuseStrayPath(limit.subject, zk, 'LIMIT_INVALID')
       const doubt = await checkSubject(limit, zk, context)
@@ -87,7 +87,11 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
     // Only a valid subject is logged, because an invalid one may contain a password.
     const earlier = replaced ? ` in place of ${JSON.stringify(replaced)}` : ''
     logRequest(context, request, `set the limit ${JSON.stringify(limit)}${earlier}`)
-    return { ...limit, replaced, warning }
+    const warnings = [
+      subjectWarning ?? [],
+      await enforcementWarnings(context.requireParts()),
+    ].flat()
+    return { ...limit, replaced, warning: warnings.join(' ') || undefined }
   })
 
   serve(app, 'DELETE /v1/limits', { config }, async (request) => {

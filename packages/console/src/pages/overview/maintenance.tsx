@@ -61,22 +61,22 @@ export function DrainButton({ drain }: { readonly drain: Resource<Drain> }) {
       {drain.data?.state === 'active' && (
         <Button onClick={() => setOpen(true)}>Drain this server</Button>
       )}
-      {isOpen && <DrainDialog reload={drain.reload} onClose={() => setOpen(false)} />}
+      {isOpen && <DrainDialog drain={drain} onClose={() => setOpen(false)} />}
     </>
   )
 }
 
 function DrainDialog({
-  reload,
+  drain: { data, reload },
   onClose,
 }: {
-  readonly reload: () => void
+  readonly drain: Resource<Drain>
   readonly onClose: () => void
 }) {
   const write = useWrite(reload)
   const force = write.error?.code === 'DRAIN_UNSAFE'
   // Behind a load balancer, each request may reach another server. Only the one that the dialog names accepts this one.
-  const [serverId] = useState(ensemble.value.data?.serverId)
+  const [serverId] = useState(data?.serverId)
   const begin = (): Promise<unknown> =>
     request('POST /v1/drain', { query: { serverId }, body: { force } })
   return (

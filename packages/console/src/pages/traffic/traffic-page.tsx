@@ -111,7 +111,9 @@ function Busiest({ traffic, propose }: { readonly traffic: Traffic; readonly pro
     <>
       {unaskedServerIds.length > 0 && (
         <Notice tone="warning">
-          {formatServers(unaskedServerIds)} did not answer, so the traffic there is missing.
+          {formatServers(unaskedServerIds)} did not report any traffic, so it is missing. A server
+          reports none if it is unreachable, or runs Apache ZooKeeper, which also enforces no
+          limits.
         </Notice>
       )}
       <Totals total={total} />

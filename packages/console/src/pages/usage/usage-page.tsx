@@ -122,7 +122,8 @@ function Usage({ usage, measure }: { readonly usage: TreeUsage; readonly measure
       <ScanNote scan={usage} />
       {unaskedServerIds.length > 0 && (
         <p class="muted">
-          {formatServers(unaskedServerIds)} did not answer, so the watches there are missing.
+          {formatServers(unaskedServerIds)} did not report any watches, so they are missing. A
+          server reports none if it is unreachable, or runs Apache ZooKeeper.
         </p>
       )}
       {areWatchesPartial && (

@@ -97,7 +97,7 @@ function WholeValue({ value }: Version) {
 
 function whyUnknown(entry: HistoryEntry, { entries, lastPage }: History): string {
   if (entry.forgotten)
-    return 'This value was forgotten. Only "quorate undo --from DATADIR" or a backup can restore it.'
+    return 'This value was forgotten. Only a backup, or "quorate undo" with the data directory of a server, can restore it.'
   if (entry.stat === null) return 'You may not read this version.'
   if (entry.type !== 'deleted') return 'This value was not retained.'
   return entry === entries.at(-1) && lastPage?.next !== null
