@@ -33,3 +33,16 @@ export function shownValue(page: Page): Locator {
 export function untilCursorAt(page: Page, name: string): Promise<void> {
   return item(page, name).and(page.locator('.tree-cursor')).waitFor()
 }
+
+/** @param action `Copy` opens that dialog, and `Open` uses the one that is open */
+export async function preview(
+  page: Page,
+  action: 'Copy' | 'Open',
+  target?: string,
+): Promise<Locator> {
+  const dialog = page.getByRole('dialog')
+  if (action === 'Copy') await button(page, action).click()
+  if (target !== undefined) await dialog.getByLabel('New path of the subtree').fill(target)
+  await button(dialog, 'Preview').click()
+  return dialog
+}
