@@ -29,7 +29,7 @@ interface Layout {
 }
 
 /** Server 3 leads, and the console is that of server 1. */
-export async function threeServers(layout: Layout = {}): Promise<Deployment> {
+export async function startThreeServers(layout: Layout = {}): Promise<Deployment> {
   const { voters = ['quorate', 'quorate', 'quorate'], configuration = [], settingsOf } = layout
   const file = join(scratchDirectory('console-modes'), 'password')
   writeFileSync(file, password, { mode: 0o600 })
@@ -62,7 +62,7 @@ export async function overHttps(): Promise<Deployment> {
   const authority = new CertificateAuthority(scratchDirectory('console-modes'))
   const server = authority.issue('server')
   const user = authority.issue('ann')
-  const deployment = await threeServers({
+  const deployment = await startThreeServers({
     configuration: [
       'admin.forceHttps=true',
       'admin.needClientAuth=true',
@@ -86,7 +86,7 @@ export async function overHttps(): Promise<Deployment> {
 /** HAProxy serves the console below a prefix, and sends each request to the next member. */
 export async function behindProxy(): Promise<Deployment> {
   await using stack = new AsyncDisposableStack()
-  const deployment = stack.use(await threeServers())
+  const deployment = stack.use(await startThreeServers())
   const port = await freePort()
   const file = join(deployment.ensemble.directory, 'haproxy.cfg')
   const servers = deployment.ports.map((it) => `  server ${it} 127.0.0.1:${it}\n`)
@@ -116,11 +116,11 @@ ${servers.join('')}`,
 
 /** Each child of `/apps` is a unit in one of two groups. */
 export function withPartitions(): Promise<Deployment> {
-  return threeServers({
+  return startThreeServers({
     configuration: ['quorate.partitions=/apps/*', 'quorate.partitions.groups=2'],
   })
 }
 
 export function withApacheLeader(): Promise<Deployment> {
-  return threeServers({ voters: ['quorate', 'quorate', 'apache'] })
+  return startThreeServers({ voters: ['quorate', 'quorate', 'apache'] })
 }

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { after, afterEach, before, test } from 'node:test'
 import { creatorAcl, openAcl, Perms, ZooKeeper } from '@quorate/client'
 import type { Locator, Page } from 'playwright-core'
-import { type Deployment, password, threeServers } from './deployments.ts'
+import { type Deployment, password, startThreeServers } from './deployments.ts'
 import {
   assertAccessible,
   assertFitsNarrowWindow,
@@ -21,7 +21,7 @@ let servers: Deployment
 
 before(async () => {
   ui = await ConsoleBrowser.start()
-  servers = await threeServers()
+  servers = await startThreeServers()
 })
 afterEach(async () => {
   await ui.closePages()

@@ -109,13 +109,7 @@ function Busiest({ traffic, propose }: { readonly traffic: Traffic; readonly pro
       : []
   return (
     <>
-      {unaskedServerIds.length > 0 && (
-        <Notice tone="warning">
-          {formatServers(unaskedServerIds)} did not report any traffic, so it is missing. A server
-          reports none if it is unreachable, or runs Apache ZooKeeper, which also enforces no
-          limits.
-        </Notice>
-      )}
+      <MissingTraffic ids={unaskedServerIds} />
       <Totals total={total} />
       <Card
         title="Clients"
@@ -215,4 +209,14 @@ function subjectsOfClient({ identities, address, path }: BusyClient): LimitSubje
     { kind: 'address', subject: address },
     ...(path === null ? [] : [{ kind: 'path', subject: path } as const]),
   ]
+}
+
+function MissingTraffic({ ids }: { readonly ids: readonly number[] }) {
+  if (ids.length === 0) return null
+  return (
+    <Notice tone="warning">
+      {formatServers(ids)} did not report any traffic, so it is missing. A server reports none if it
+      is unreachable, or runs Apache ZooKeeper, which also enforces no limits.
+    </Notice>
+  )
 }
