@@ -8,13 +8,14 @@ import {
   sessionArgumentsOf,
   sessionOptions,
 } from '../connection/tool-session.ts'
-import { conflictExitCode } from '../import/plan-report.ts'
+import { conflictExitCode, type ShownValues } from '../import/plan-report.ts'
 import { writeLimitOptions, type WriteLimits, writeLimitsOf } from '../import/write-limits.ts'
 
 export interface ApplyArguments extends SessionArguments, WriteLimits {
   readonly source: string
   readonly root: string
   readonly mode: 'write' | 'dry-run' | 'check'
+  readonly shownValues: ShownValues
   readonly prunes: boolean
   readonly isForced: boolean
   readonly isJson: boolean
@@ -33,6 +34,9 @@ meanwhile is a conflict. Existing nodes keep their ACLs.`,
   options: {
     'dry-run': { help: 'print the differences, including values; write nothing' },
     check: { help: `as --dry-run, but exit with ${driftExitCode} if there are differences` },
+    'show-protected': {
+      help: 'with --dry-run or --check, also print the values that not everyone may read',
+    },
     prune: {
       help: "delete the nodes that the source lacks, except ephemeral nodes and recipes' own",
     },
@@ -59,12 +63,15 @@ meanwhile is a conflict. Existing nodes keep their ACLs.`,
       throw new Error('Name a directory or an export file, and then the path of the subtree')
     if (values.force && !values.prune) throw new Error('--force applies only to --prune')
     checkInputName(source)
+    const mode = values.check ? 'check' : values['dry-run'] ? 'dry-run' : 'write'
+    const compared = values['show-protected'] ? 'all' : 'public'
     return {
       ...sessionArgumentsOf(values, given),
       ...writeLimitsOf(values),
       source,
       root: checkedPath('path', path),
-      mode: values.check ? 'check' : values['dry-run'] ? 'dry-run' : 'write',
+      mode,
+      shownValues: mode === 'write' ? 'none' : compared,
       prunes: values.prune,
       isForced: values.force,
       isJson: values.json,

@@ -89,15 +89,14 @@ function applyOrPlan(
   })
 }
 
-/** Only a dry run prints values, because they may be secrets, and a pipeline's log is kept. */
 function print(
   { apply, isAtomic }: Outcome,
-  { mode, root }: ApplyArguments,
+  { mode, root, shownValues }: ApplyArguments,
   { say }: Messages,
   output: TextOutput,
 ): void {
   const { plan, pruning } = apply
-  printSteps(plan, output, { showsValues: mode !== 'write' })
+  printSteps(plan, output, shownValues)
   for (const { path, reason } of pruning.kept) say(`keep ${path} (${textByReason[reason]})`)
   const { create, update, delete: deleted, keep } = countsOf(plan.steps())
   const created = counted(create, 'node')
@@ -111,7 +110,7 @@ function print(
 
 function printJson(
   { apply, isAtomic }: Outcome,
-  { mode, root }: ApplyArguments,
+  { mode, root, shownValues }: ApplyArguments,
   output: TextOutput,
 ): void {
   const { plan, pruning } = apply
@@ -120,7 +119,7 @@ function printJson(
     .map((step) => ({
       action: step.action,
       path: step.path,
-      diff: mode === 'write' ? undefined : diffOf(step)?.join('\n'),
+      diff: diffOf(step, shownValues)?.join('\n'),
     }))
     .toArray()
   const result = {

@@ -38,7 +38,7 @@ async function work(
         return
       }
       // Values may be secrets, and a pipeline's log is kept.
-      printSteps(plan, output, { showsValues: false })
+      printSteps(plan, output, 'none')
       checkObstacles(plan.ephemeralObstacles())
       const reason = await splitReasonOf(zk, plan, options)
       if (reason !== undefined)

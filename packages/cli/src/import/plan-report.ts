@@ -1,11 +1,16 @@
 /** How `quorate apply` and `quorate import` show a plan. */
 import { isUtf8 } from 'node:buffer'
+import { Perms } from '@quorate/client'
 import { counted } from '@quorate/data-tools/reporting'
 import { noteOf, type Step, type SubtreePlan } from '@quorate/data-tools/subtree/subtree-plan'
 import { printableText } from '@quorate/log/tools/printable-text'
+import { openPermsOf } from '@quorate/recipes/foundation/derived-acl'
 import { FILE_HEADERS_ONLY, formatPatch, structuredPatch } from 'diff'
 import type { Failure } from '../arguments/command.ts'
 import { type TextOutput, unlessClosed } from '../terminal/text-output.ts'
+
+/** A pipeline's log is kept, and more people can read it than a protected node. */
+export type ShownValues = 'none' | 'public' | 'all'
 
 export const conflictExitCode = 4
 
@@ -17,15 +22,11 @@ export function conflictExitCodeOf({ code }: Failure): number | undefined {
 }
 
 /** Lists the steps that write, and the nodes that are kept although they differ. */
-export function printSteps(
-  plan: SubtreePlan,
-  output: TextOutput,
-  { showsValues }: { readonly showsValues: boolean },
-): void {
+export function printSteps(plan: SubtreePlan, output: TextOutput, shown: ShownValues): void {
   unlessClosed(() => {
     for (const step of plan.steps()) {
       if (step.action === 'keep' && step.changes.length === 0) continue
-      const diff = showsValues ? diffOf(step) : undefined
+      const diff = diffOf(step, shown)
       for (const line of [stepLine(step), ...(diff ?? [])]) output.line(printableText(line))
     }
   })
@@ -38,9 +39,12 @@ function stepLine(step: Step): string {
 }
 
 /** The value of a node to delete is not shown, because after a mistyped path it is somebody else's. */
-export function diffOf(step: Step): readonly string[] | undefined {
-  if (step.action === 'delete' || step.action === 'keep') return undefined
+export function diffOf(step: Step, shown: ShownValues): readonly string[] | undefined {
+  if (shown === 'none' || step.action === 'delete' || step.action === 'keep') return undefined
   const { path, node } = step
+  const acl = (step.action === 'create' ? node.acl : step.seen.acl) ?? []
+  if (shown === 'public' && (openPermsOf(acl) & Perms.read) === 0)
+    return ['Its ACL protects the value. To see it, pass --show-protected.']
   const after = node.data ?? new Uint8Array(0)
   if (step.action === 'create')
     return after.length === 0

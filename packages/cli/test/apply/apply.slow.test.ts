@@ -85,6 +85,19 @@ describe('the output', () => {
     )
   })
 
+  it('has the value of a protected node only on request', async () => {
+    await using scene = await start()
+    const login = await scene.logIn('pipeline')
+    await scene.applied({ old: 'their secret' }, '--acl', 'auth::cdrwa', ...login)
+    const changed = { old: 'our secret', new: 'next secret' }
+    for (const format of [[], ['--json']]) {
+      const flags = ['--dry-run', ...format, ...login]
+      assert.doesNotMatch(await scene.applied(changed, ...flags), /secret/)
+      const shown = await scene.applied(changed, '--show-protected', ...flags)
+      assert.match(shown, /next secret[^]*their secret[^]*our secret/)
+    }
+  })
+
   it('is JSON on request', async () => {
     await using scene = await start()
     await scene.applied({ a: '1\n', b: '' })
