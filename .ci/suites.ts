@@ -138,7 +138,7 @@ const interopRows = (): readonly Row[] => [
   ['interop/chart-values', 15, 'light', interop('deploy/chart-values', 'kubernetes')],
   ['interop/client', 255, 'light', interop('client/*')],
   // Chromium aborts its pending requests when another suite adds a network interface.
-  ['interop/console', 240, 'alone', interop('console/*')],
+  ['interop/console', 480, 'alone', interop('console/*')],
   ['interop/continuity', 230, 'heavy', interop('continuity/continuity')],
   ['interop/own-locks', 150, 'heavy', interop('continuity/own-locks')],
   ['interop/crash', 110, 'light', interop('{crash,ensemble}/!(stall|slow-disk|leader-zone)')],

@@ -57,15 +57,10 @@ export function CreateDialog({ parent, parentAcl, onCreated, onClose }: CreateDi
       onCreated(created.path)
     })
   }
-  const preview = (
-    <code>
-      <UserText text={sequential ? `${path}##########` : path} />
-    </code>
-  )
   return (
     <Dialog title="Create a node" onClose={onClose}>
       <form class="stack tree-wide-form" onSubmit={create}>
-        <Field label="Name" hint={preview}>
+        <Field label="Name" hint={<NewPath path={path} sequential={sequential} />}>
           <input
             class="mono"
             value={name}
@@ -94,6 +89,14 @@ export function CreateDialog({ parent, parentAcl, onCreated, onClose }: CreateDi
         </div>
       </form>
     </Dialog>
+  )
+}
+
+function NewPath({ path, sequential }: { readonly path: string; readonly sequential: boolean }) {
+  return (
+    <code>
+      <UserText text={sequential ? `${path}##########` : path} />
+    </code>
   )
 }
 

@@ -64,12 +64,7 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
             This node belongs to a live session, which may hold a lock with it.
           </Notice>
         )}
-        {isTooLarge && (
-          <Notice tone="warning">
-            The console deletes at most {formatCount(descendantsMax)} descendants. Use{' '}
-            <code>deleteall</code> in the shell.
-          </Notice>
-        )}
+        {isTooLarge && <TooLarge />}
         {recursive && !isTooLarge && (
           <Field label="Type “delete” to confirm">
             <input
@@ -94,5 +89,14 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
         </div>
       </form>
     </Dialog>
+  )
+}
+
+function TooLarge() {
+  return (
+    <Notice tone="warning">
+      The console deletes at most {formatCount(descendantsMax)} descendants. Use{' '}
+      <code>deleteall</code> in the shell.
+    </Notice>
   )
 }
