@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { until } from '../../../harness/wait.ts'
 import {
   BackupPeers,
@@ -49,4 +50,21 @@ it('neither asks nor waits for a leader that seems to be Apache ZooKeeper, until
   assert.equal(peers.incompleteSurveyCount, 0)
   peers.askedBy(2)
   assert.deepEqual(await peers.survey(true), [member(2, true)])
+})
+
+it('waits for the list of a slow directory, but not for that of a silent member', async () => {
+  for (const [report, expected] of [
+    [member(2, false), { backups: [] }],
+    ['silent', { problem: 'It did not answer' }],
+  ] as const) {
+    const ask = async (_: number, question: object): Promise<object | NoAnswer> =>
+      'from' in question ? report : await nextIteration({ backups: [] })
+    const peers = new BackupPeers({
+      serverId: 1,
+      members: { ids: () => [1, 2], ask },
+      apacheLeaderId: () => undefined,
+      clock: environment,
+    })
+    assert.deepEqual(await peers.requestList(2), expected)
+  }
 })

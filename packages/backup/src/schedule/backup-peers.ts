@@ -117,10 +117,15 @@ export class BackupPeers {
 
   /** Never rejects. */
   async requestList(serverId: number): Promise<Listing> {
-    const answer = this.#runsApache(serverId)
-      ? 'unreachable'
-      : await this.#parts.members!.ask(serverId, { type: 'backup-list' }, listMsMax)
+    const answer = this.#runsApache(serverId) ? 'unreachable' : await this.#askForList(serverId)
     return typeof answer === 'string' ? { problem: 'It did not answer' } : (answer as Listing)
+  }
+
+  /** A directory may be slow, so only a quick question shows early that the member is paused or partitioned. */
+  #askForList(serverId: number): Promise<object | NoAnswer> {
+    const list = this.#parts.members!.ask(serverId, { type: 'backup-list' }, listMsMax)
+    const silence = this.#ask(serverId).then((report) => (report === 'silent' ? report : list))
+    return Promise.race([list, silence])
   }
 
   /** A question would make it log an error. The quorum ports of the other Apache ZooKeeper members are closed. */
