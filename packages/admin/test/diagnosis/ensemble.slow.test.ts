@@ -221,8 +221,7 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     const open = (timeOut: number) => RawSession.open(holder.port, { timeOut })
     const silent = await open(800)
     const lost = await open(800)
-    const moved = await open(5_000)
-    const missed = await open(60_000)
+    const moved = await open(60_000)
     lost.abandon()
     moved.abandon()
     const resumed = await RawSession.open(other.port, moved)
@@ -243,6 +242,8 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     for (const member of ensemble.members)
       assert.equal((await endedSession(member, moved.sessionId)).state, 'closed')
 
+    // It must outlast the detection of the partition. A reconnect cannot bring its expiry forward, so the test then waits for the rest.
+    const missed = await open(15_000)
     await ensemble.partition([holder], [leader, other])
     await untilClosed(missed)
     const credentials = { sessionId: missed.sessionId, password: missed.password }
