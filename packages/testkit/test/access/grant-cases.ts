@@ -72,7 +72,7 @@ async function openScene({ consensus, isPartitioned, skipsAcl, ...options }: Mod
   const port = Number(/:(\d+)/.exec(servers.connectString)![1])
   const capabilities =
     Object.values(Capability).reduce((all: number, it) => all | it, 0) &
-    ~(Capability.named | Capability.keeperReplies)
+    ~(Capability.named | Capability.keeperReplies | Capability.bursts)
   const open = async (login?: string, resumed?: RawSession) => {
     const session = await RawSession.open(port, {
       tls,
@@ -119,7 +119,7 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
           for (const [type, record] of formsOf(name, `${top}/node`)) {
             const { err } = await app.call(type, rawRecord, record)
             const isAllowed = top === mine || (top === readable && need === 'read')
-            assert.equal(err !== NoAuth, isAllowed, `${name} in ${type} on ${top}`)
+            assert.equal(err !== NoAuth, isAllowed, `${name} in ${type} on ${top}: ${err}`)
             assert.ok(
               err !== MarshallingError && err !== Unimplemented,
               `${name} in ${type}: ${err}`,
