@@ -226,7 +226,8 @@ step('diagnose.md explains an expired session', async () => {
   await until(() => new RegExp(`SESSION_EXPIRY_CAUSE.*${id}`).test(site.journal('zk1')))
   const answers = await site.run(block('diagnose', '/v1/sessions').replace(/0x\w+/, id))
   assert.equal(answers.match(/"cause":"connection-lost"/g)?.length, 2, answers)
-  assert.match(await site.run(block('diagnose', '/v1/timeline')), /"cause":"STARTUP"/)
+  // The rolling restart has moved the leadership.
+  assert.match(await site.run(block('diagnose', '/v1/timeline')), /"cause":"LEADER_HANDED_OVER"/)
 })
 
 step('slow.md finds and limits a path', async () => {
