@@ -20,9 +20,11 @@ export function connectCommand(
   client: string,
   environment: NodeJS.ProcessEnv = process.env,
 ): string {
-  // npx and npm scripts put the command on the PATH only while they run.
-  const program = environment['npm_execpath'] === undefined ? ['quorate'] : ['npx', 'quorate']
+  // npx and npm scripts put the command on the PATH only while they run. In another directory, a plain npx would download that name.
+  const npx = environment['npm_execpath'] === undefined ? [] : ['npx', '--no-install']
   const trust = ['--tls-ca', join(directory, trustStoreName)]
   const identity = ['--tls-cert', join(directory, keyStoreName('client', client))]
-  return [...program, 'shell', '--server', servers, ...trust, ...identity].map(shellWord).join(' ')
+  return [...npx, 'quorate', 'shell', '--server', servers, ...trust, ...identity]
+    .map(shellWord)
+    .join(' ')
 }
