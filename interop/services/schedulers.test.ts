@@ -96,6 +96,9 @@ it("the manual's crontab line runs its command on one of three machines", async 
   await using server = await startQuorate()
   const line = documented('docs/guides/scripts.md', 'text', '0 3 * * *', server.address)
   const args = line.trim().replace('./report', 'echo sent').split(' ').slice(6)
+  // cron does not pass on QUORATE_SERVERS, so the line must name the servers.
+  assert.ok(args.includes('--server'))
+  args[args.indexOf('--server') + 1] = server.address
   const results = await Promise.all([1, 2, 3].map(() => quorate.run(args, { timeoutMs: 60_000 })))
   assert.deepEqual(
     results.map(({ status, output, errors }) => `${status} ${output}${errors}`).toSorted(),
