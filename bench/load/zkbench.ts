@@ -128,13 +128,13 @@ export function cpuUsPerOperation(figures: ZkbenchFigures): number {
   return (1e6 * figures['srv_cpu_s']!) / figures['ops']!
 }
 
-export const childrenPerParent = 1_000
+const childrenPerParent = 1_000
 
 /** The path of the leaf with this index in the tree of `zkbench fill`. */
 export function leafPath(index: number): string {
   return `${parentPath(index)}/n${index % childrenPerParent}`
 }
 
-export function parentPath(leafIndex: number): string {
+function parentPath(leafIndex: number): string {
   return `/zkb/f/d${Math.floor(leafIndex / childrenPerParent)}`
 }

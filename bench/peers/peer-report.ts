@@ -15,17 +15,12 @@ function loadRows(chosen: readonly Load[], figure: string): readonly Figure[] {
 }
 
 /** The tables of throughput and latency, with one row per load. */
-export function renderLoadTables(
-  medians: Medians,
-  chosen: readonly Load[],
-  [rateHeading, latencyHeading]: readonly [string, string] = [
-    'Operations per second',
-    'p99 latency, ms',
-  ],
-): readonly string[] {
+function renderLoadTables(medians: Medians, chosen: readonly Load[]): readonly string[] {
   return [
-    medians.table(rateHeading, loadRows(chosen, 'operationsPerSecond'), { showsRange: true }),
-    medians.table(latencyHeading, loadRows(chosen, 'p99Ms')),
+    medians.table('Operations per second', loadRows(chosen, 'operationsPerSecond'), {
+      showsRange: true,
+    }),
+    medians.table('p99 latency, ms', loadRows(chosen, 'p99Ms')),
   ]
 }
 
@@ -93,20 +88,6 @@ function renderLeaderChanges(medians: Medians): string {
     ),
   )
   return [medians.conditions, ...tables].join('\n\n')
-}
-
-export const renderRecovery: Render = (medians) =>
-  renderOutages(medians, 'Time until all servers serve, ms')
-
-export const renderLinkOutages: Render = (medians) =>
-  renderOutages(medians, 'Write outage after kill -9 of the leader, ms (–: over 30 s)')
-
-function renderOutages(medians: Medians, heading: string): string {
-  const rows = medians.cases
-    .filter((name) => name !== 'version')
-    .map((name) => ({ title: name, case: name, figure: 'outageMs' }))
-  const table = medians.table(heading, rows, { showsRange: true })
-  return `${medians.conditions}\n\n${table}`
 }
 
 export const peerTables: Readonly<Record<'comparison' | 'leader-changes', Render>> = {

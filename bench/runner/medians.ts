@@ -133,7 +133,7 @@ export class Medians {
 }
 
 /** Interpolates between neighbouring values. @returns undefined if there are no values */
-export function quantile(values: readonly number[], share: number): number | undefined {
+function quantile(values: readonly number[], share: number): number | undefined {
   if (values.length === 0) return undefined
   const sorted = values.toSorted((a, b) => a - b)
   const position = share * (sorted.length - 1)

@@ -38,10 +38,6 @@ export function zeroOrMore(fallback: number): Option<number> {
   return numeric(fallback, 'zero or a positive number', (n) => n >= 0)
 }
 
-export function counts(fallback: readonly number[]): Option<readonly number[]> {
-  return list(fallback, 'positive integers', (text) => count(1).parse(text))
-}
-
 /** Names are matched without regard to case. */
 export function someOf<Name extends string>(
   names: readonly Name[],

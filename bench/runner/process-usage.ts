@@ -1,13 +1,6 @@
-/** The CPU time and memory of processes. */
-import assert from 'node:assert/strict'
+/** The CPU time of processes. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { sum } from './medians.ts'
-
-/** In microseconds, of all threads, including the compiler and the garbage collector. */
-export function cpuUsSince(start: NodeJS.CpuUsage): number {
-  const { user, system } = process.cpuUsage(start)
-  return user + system
-}
 
 /** In milliseconds, since the process started. Linux counts in ticks of 10 ms. */
 export function cpuMsOf(pid: number): number {
@@ -22,13 +15,6 @@ export function watchThreads(pids: readonly number[]): () => number {
     const usedNs = cpuNsSince(before, pids)
     return Math.max(...usedNs) / sum(usedNs)
   }
-}
-
-/** @returns a function that gives the mean number of cores that the live threads of these processes have used since this call */
-export function watchCpus(pids: readonly number[]): () => number {
-  const before = cpuNsByThread(pids)
-  const startMs = performance.now()
-  return () => sum(cpuNsSince(before, pids)) / 1e6 / (performance.now() - startMs)
 }
 
 function cpuNsSince(before: ReadonlyMap<string, number>, pids: readonly number[]): number[] {
@@ -48,20 +34,4 @@ function cpuNsByThread(pids: readonly number[]): ReadonlyMap<string, number> {
         // The thread has just exited.
       }
   return times
-}
-
-export function memoryAfterGc(): NodeJS.MemoryUsage {
-  assert.ok(globalThis.gc, 'This benchmark needs --expose-gc, which "npm run bench" passes.')
-  globalThis.gc()
-  return process.memoryUsage()
-}
-
-/** The live heap and buffers. It collects several times, because buffers and finalizers are released after a collection. */
-export async function liveBytes(): Promise<number> {
-  for (let i = 0; i < 2; i++) {
-    memoryAfterGc()
-    await new Promise((resolve) => setImmediate(resolve))
-  }
-  const { heapUsed, arrayBuffers } = memoryAfterGc()
-  return heapUsed + arrayBuffers
 }

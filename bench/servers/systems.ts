@@ -25,8 +25,6 @@ export interface System {
   /** Discards old revisions, in a system that would otherwise keep them all. */
   compact?(server: ServerProcess): Promise<void>
   version(server: ServerProcess): Promise<string>
-  /** The fsyncs of the server's log since it started. */
-  fsyncCount(server: ServerProcess): Promise<number>
 }
 
 export interface SystemOptions {
@@ -80,10 +78,10 @@ export function administeredQuorate(name: string, settings: readonly string[] = 
 /** Runs with the JVM's defaults and the heap size of ZooKeeper's start script. The harness's own flags would slow it down. */
 export function zooKeeper(
   { java, apacheClasspath }: JavaOptions,
-  options: SystemOptions & { readonly heapMb?: number } = {},
+  options: SystemOptions = {},
 ): System {
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
-  const command = [java, `-Xmx${options.heapMb ?? 1_000}m`, '-cp', apacheClasspath, main]
+  const command = [java, '-Xmx1000m', '-cp', apacheClasspath, main]
   return {
     ...zooKeeperCompatible('ZooKeeper', command, /version: ([\d.]+\d)/, options),
     isJvm: true,
@@ -118,14 +116,12 @@ function zooKeeperCompatible(
     isLeader: async (server) => (await server.state())?.mode === 'leader',
     version: async ({ port }) =>
       versionPattern.exec(await fourLetterWord(port, 'srvr'))?.[1] ?? 'unknown',
-    fsyncCount: async ({ port }) =>
-      figureIn(await fourLetterWord(port, 'mntr'), 'zk_cnt_fsynctime'),
   }
 }
 
 const url = (port: number): string => `http://127.0.0.1:${port}`
 
-export async function etcdMetric({ port }: ServerProcess, name: string): Promise<number> {
+async function etcdMetric({ port }: ServerProcess, name: string): Promise<number> {
   return figureIn(await (await fetch(`${url(port)}/metrics`)).text(), name)
 }
 
@@ -174,7 +170,6 @@ export function etcd(
     },
     version: async () =>
       /Version: (\S+)/.exec(await runChecked([program, '--version']))?.[1] ?? 'unknown',
-    fsyncCount: (server) => etcdMetric(server, 'etcd_disk_wal_fsync_duration_seconds_count'),
   }
 }
 
@@ -193,8 +188,8 @@ function etcdArguments(member: EnsembleMember, peerPorts: readonly number[]): st
   ]
 }
 
-/** The number after `name` in the reply to a four-letter word, or in Prometheus metrics. */
-export function figureIn(text: string, name: string): number {
+/** The number after `name` in Prometheus metrics. */
+function figureIn(text: string, name: string): number {
   const value = new RegExp(`^${name}\\s(\\S+)$`, 'm').exec(text)?.[1]
   if (value === undefined) throw new Error(`the server does not report ${name}`)
   return Number(value)

@@ -82,7 +82,6 @@ const echo: System = {
   zkbenchOptions: () => ({ 'key-store': keyStore, 'trust-store': trustStore }),
   isLeader: async () => false,
   version: async () => process.versions.node,
-  fsyncCount: async () => 0,
 }
 
 /** The echo server has no keys to create, and no disk or peers that would make it a limit for writes. */

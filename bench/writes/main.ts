@@ -142,24 +142,18 @@ async function start(chosen: readonly Place[], cluster: Cluster): Promise<Conten
   }
 }
 
-const folderOf = (place: string): string =>
-  place.startsWith('rtt-') ? 'writes-distance' : 'writes'
 /** Places that differ only in their disks share their servers, and one warm-up. */
 const serversOf = (place: Place): string => `${setupOf(place).servers} ${setupOf(place).rttMs}`
-for (const [folder, chosen] of Map.groupBy(
-  options.only,
-  options.output ? () => 'writes' : folderOf,
-))
-  await record(
-    { ...options, save: options.settings === '' && options.other === '' && systems.length > 1 },
-    { folder, render: renderAllWrites },
-    async (reporter) => {
-      for (const sharing of Map.groupBy(chosen, serversOf).values()) {
-        const setup = { ...setupOf(sharing[0]!), fsyncMs: 0 }
-        await withClusters(setup, systems, setup.servers, async (clusters) => {
-          const contenders = await Promise.all(clusters.map((cluster) => start(sharing, cluster)))
-          await compareWarm({ ...options, repetitions: options.pairs }, contenders, reporter)
-        })
-      }
-    },
-  )
+await record(
+  { ...options, save: false },
+  { folder: 'writes', render: renderAllWrites },
+  async (reporter) => {
+    for (const sharing of Map.groupBy(options.only, serversOf).values()) {
+      const setup = { ...setupOf(sharing[0]!), fsyncMs: 0 }
+      await withClusters(setup, systems, setup.servers, async (clusters) => {
+        const contenders = await Promise.all(clusters.map((cluster) => start(sharing, cluster)))
+        await compareWarm({ ...options, repetitions: options.pairs }, contenders, reporter)
+      })
+    }
+  },
+)

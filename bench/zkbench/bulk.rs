@@ -3,8 +3,6 @@ use crate::*;
 
 pub enum BulkOp {
     Create(Vec<u8>, i32),
-    /// A node whose value cannot be compressed, stamped with the key that `load` expects.
-    CreateRandom(Vec<u8>, u32),
     Delete(Vec<u8>),
 }
 
@@ -43,15 +41,6 @@ impl<'a> Driver for Bulk<'a> {
                         c.etcd_put(&p, &self.data, 0, t)
                     } else {
                         c.zk_create(&p, &self.data, fl, 0, t)
-                    }
-                }
-                Some(BulkOp::CreateRandom(p, key)) => {
-                    randomize(&mut self.data, key);
-                    stamp(&mut self.data, key);
-                    if self.etcd {
-                        c.etcd_put(&p, &self.data, 0, t)
-                    } else {
-                        c.zk_create(&p, &self.data, 0, 0, t)
                     }
                 }
                 Some(BulkOp::Delete(p)) => c.zk_delete(&p, t),
@@ -141,16 +130,6 @@ pub fn stamp(data: &mut [u8], key: u32) {
     }
 }
 
-pub fn randomize(data: &mut [u8], seed: u32) {
-    let mut x = (seed as u64 + 1).wrapping_mul(0x9E3779B97F4A7C15);
-    for word in data.chunks_exact_mut(8) {
-        x ^= x << 13;
-        x ^= x >> 7;
-        x ^= x << 17;
-        word.copy_from_slice(&x.to_le_bytes())
-    }
-}
-
 pub fn leaf_path(i: u64, fanout: u64) -> Vec<u8> {
     format!("/zkb/f/d{}/n{}", i / fanout, i % fanout).into_bytes()
 }
@@ -175,7 +154,6 @@ pub fn fill_run(a: &Args) {
         }
         sleep_ms(300);
     }
-    let is_random = a.n("random", 0) == 1;
     let mut i = 0;
     let p0 = pid_cpu(&pids);
     let (b, el) = bulk(
@@ -187,7 +165,7 @@ pub fn fill_run(a: &Args) {
         Box::new(move |_, _| {
             if i < count {
                 let p = leaf_path(i, fan);
-                let op = if is_random { BulkOp::CreateRandom(p, i as u32) } else { BulkOp::Create(p, 0) };
+                let op = BulkOp::Create(p, 0);
                 i += 1;
                 Some(op)
             } else {

@@ -86,18 +86,7 @@ pub const K_DELETE: u8 = 4;
 pub const K_EXISTS: u8 = 5;
 pub const K_CLOSE: u8 = 6;
 pub const K_SYNC: u8 = 7;
-pub const K_WATCH: u8 = 8;
 pub const K_LIST: u8 = 9;
-
-/// A gRPC message that is sent in several frames, as flow control allows.
-#[derive(Default)]
-pub struct Upload {
-    pub sid: u32,
-    pub bytes: Vec<u8>,
-    pub sent: usize,
-    /// The sum of the stream's window updates.
-    pub granted: i64,
-}
 
 pub struct Connection {
     pub fd: i32,
@@ -119,9 +108,6 @@ pub struct Connection {
     pub consumed: u64,
     pub hs: u8,
     pub inflight: usize,
-    /// The initial window of each stream.
-    pub stream_window: i64,
-    pub upload: Upload,
 }
 
 impl Connection {
@@ -276,49 +262,6 @@ impl Connection {
             self.w.extend_from_slice(&[0x38, 1])
         }
         self.pending.push_back(PendingRequest { t, key: k, kind: K_GET, xid: sid as i32, fin: false, ok: false });
-    }
-
-    /// A serializable read of the keys below `parent`, without their values.
-    pub fn etcd_list(&mut self, parent: &str, t: u64) {
-        let length = (parent.len() + 1) as u8 as char;
-        let message = format!("\x0a{length}{parent}/\x12{length}{parent}0\x38\x01\x40\x01");
-        let sid = self.e_open(0, message.len());
-        self.w.extend_from_slice(message.as_bytes());
-        self.pending.push_back(PendingRequest { t, key: 0, kind: K_GET, xid: sid as i32, fin: false, ok: false });
-    }
-
-    /// Starts a put of any size. Call `continue_upload` until it is complete.
-    pub fn etcd_upload(&mut self, key: &[u8], val: &[u8], t: u64) {
-        let (sid, mut bytes) = (self.next_sid, vec![0; 5]);
-        for (tag, field) in [(0x0a, key), (0x12, val)] {
-            bytes.push(tag);
-            put_varint(&mut bytes, field.len());
-            bytes.extend_from_slice(field)
-        }
-        let length = bytes.len() as u32 - 5;
-        bytes[1..5].copy_from_slice(&length.to_be_bytes());
-        self.upload = Upload { sid, bytes, sent: 0, granted: 0 };
-        self.next_sid += 2;
-        self.inflight += 1;
-        self.h2_headers(1, sid);
-        self.pending.push_back(PendingRequest { t, key: 0, kind: K_SET, xid: sid as i32, fin: false, ok: false });
-    }
-
-    /// Returns whether the upload is complete.
-    pub fn continue_upload(&mut self) -> bool {
-        while self.upload.sent < self.upload.bytes.len() {
-            let Upload { sid, sent, granted, .. } = self.upload;
-            let window = self.send_window.min(self.stream_window + granted - sent as i64).min(16384);
-            if window <= 0 {
-                return false;
-            }
-            let end = self.upload.bytes.len().min(sent + window as usize);
-            self.h2_frame(end - sent, 0, (end == self.upload.bytes.len()) as u8, sid);
-            self.w.extend_from_slice(&self.upload.bytes[sent..end]);
-            self.send_window -= (end - sent) as i64;
-            self.upload.sent = end
-        }
-        true
     }
 
     pub fn etcd_put(&mut self, key: &[u8], val: &[u8], k: u32, t: u64) {

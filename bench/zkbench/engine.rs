@@ -4,7 +4,6 @@ use crate::*;
 pub trait Driver {
     fn fill(&mut self, ci: usize, c: &mut Connection, t: u64);
     fn done(&mut self, ci: usize, c: &mut Connection, p: &PendingRequest, err: i32, body: &[u8], t: u64);
-    fn notify(&mut self, _ci: usize, _c: &mut Connection, _body: &[u8], _t: u64) {}
     fn closed(&mut self, ci: usize);
 }
 
@@ -119,8 +118,6 @@ pub fn new_conn(fd: i32) -> Connection {
         consumed: 0,
         hs: 0,
         inflight: 0,
-        stream_window: 65535,
-        upload: Upload::default(),
     }
 }
 
@@ -260,9 +257,8 @@ impl Engine {
                         let f = &buf[p + 4..p + 4 + n];
                         p += 4 + n;
                         let xid = get_i32(f, 0);
-                        // A watch event, or a page of a change stream.
-                        if xid == -1 || xid == -17 {
-                            d.notify(ci, c, &f[16..], t);
+                        // A watch event.
+                        if xid == -1 {
                             continue;
                         }
                         if xid == -2 {
@@ -305,9 +301,7 @@ impl Engine {
                                     continue;
                                 }
                                 let mut pe = c.pending[idx];
-                                if ty == 0 && pe.kind == K_WATCH {
-                                    d.notify(ci, c, f, t)
-                                } else if ty == 0 && n >= 5 {
+                                if ty == 0 && n >= 5 {
                                     pe.ok = true;
                                     c.pending[idx].ok = true;
                                     d.done(ci, c, &PendingRequest { fin: false, ..pe }, 0, &f[5..], t)
@@ -339,9 +333,6 @@ impl Engine {
                             }
                             4 => {
                                 if fl & 1 == 0 {
-                                    for setting in f.chunks(6).filter(|setting| setting[..2] == [0, 4]) {
-                                        c.stream_window = get_i32(setting, 2) as i64
-                                    }
                                     c.h2_frame(0, 4, 1, 0)
                                 }
                             }
@@ -361,8 +352,6 @@ impl Engine {
                             8 => {
                                 if sid == 0 {
                                     c.send_window += get_i32(f, 0) as i64
-                                } else if sid == c.upload.sid {
-                                    c.upload.granted += get_i32(f, 0) as i64
                                 }
                             }
                             _ => {}

@@ -26,8 +26,6 @@ pub struct LoadDriver {
     pub size: usize,
     pub depth: usize,
     pub data: Vec<u8>,
-    /// Whether each write has a new value that cannot be compressed.
-    pub is_random: bool,
     pub running: bool,
     pub t0: u64,
     pub t1: u64,
@@ -112,9 +110,6 @@ impl Driver for LoadDriver {
             let k = (root * keys + r as usize % keys) as u32;
             let choice = (r >> 32) % 1000;
             let rd = choice < self.permille;
-            if !rd && self.is_random {
-                randomize(&mut self.data, r as u32)
-            }
             if self.etcd {
                 if c.send_window < self.size as i64 + 200 {
                     return;
@@ -305,7 +300,6 @@ pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str)
         size,
         depth: if rate > 0.0 { 0 } else { depth },
         data: vec![b'd'; size],
-        is_random: a.n("random", 0) == 1,
         running: false,
         t0: u64::MAX,
         t1: u64::MAX,

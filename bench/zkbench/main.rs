@@ -4,11 +4,9 @@
 //! Build: `rustc --edition 2021 -O bench/zkbench/main.rs -o zkbench`
 mod args;
 mod bulk;
-mod changes;
 mod connection;
 mod engine;
 mod failover;
-mod flood;
 mod histogram;
 mod load;
 mod output;
@@ -29,10 +27,10 @@ use std::time::Duration;
 use system::*;
 use tls::*;
 
-const USAGE: &str = "usage: zkbench load|changes|fill|connect|failover|flood|quiet|probe --hosts HOST:PORT,... [--proto zk|etcd] [--pids PID,...] \
+const USAGE: &str = "usage: zkbench load|fill|connect|failover|probe --hosts HOST:PORT,... [--proto zk|etcd] [--pids PID,...] \
 [--conns N] [--pipeline N] [--reads PERCENT] [--size BYTES] [--keys N] [--secs S] [--warm S] [--count N] [--kill-pid PID] \
-[--request set|get|list|connect|create|create-and-delete] [--lists PERCENT] [--watchers N] [--since MS] \
-[--readers N] [--rate WRITES_PER_S] [--random 1] [--leader HOST:PORT] [--roots PATH,... [--alternate 1]] [--key-store PEM --trust-store PEM]";
+[--request set|create|create-and-delete] [--lists PERCENT] [--since MS] \
+[--rate WRITES_PER_S] [--leader HOST:PORT] [--roots PATH,... [--alternate 1]] [--key-store PEM --trust-store PEM]";
 
 const RLIMIT_NOFILE: i32 = 7;
 
@@ -57,12 +55,9 @@ fn main() {
             10 * args.n("reads", 100),
             "load",
         ),
-        "changes" => changes::changes_run(&args),
         "fill" => fill_run(&args),
         "connect" => sessions::connect_run(&args),
         "failover" => failover::failover_run(&args),
-        "flood" => flood::flood_run(&args),
-        "quiet" => flood::quiet_run(&args),
         "probe" => probe::probe_run(&args),
         _ => die(USAGE),
     }

@@ -5,7 +5,7 @@ import { ZooKeeper } from '@quorate/client'
 import { Conditions } from '../../bench/servers/conditions.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { until } from '../../harness/wait.ts'
-import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
+import { PartitionOperator } from '../../harness/partition-operator.ts'
 import { mirrorMode } from '../changes/mirror-mode.ts'
 import { separate } from '../mode-servers.ts'
 

@@ -12,7 +12,7 @@ import type { Ensemble } from '../../harness/ensemble.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { TcpProxy } from '../../harness/tcp-proxy.ts'
 import { eventually } from '../../harness/wait.ts'
-import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
+import { PartitionOperator } from '../../harness/partition-operator.ts'
 import { clientCommand } from '../recipes/contenders.ts'
 import { dataGroupCount, hasSpreadLeaders, startPartitioned } from './partitioned-ensemble.ts'
 

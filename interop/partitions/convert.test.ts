@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { test } from 'node:test'
-import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
+import { PartitionOperator } from '../../harness/partition-operator.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { fourLetterWord, serverMetrics } from '../../harness/four-letter-words.ts'
 import { quorate } from '../../harness/quorate-server.ts'

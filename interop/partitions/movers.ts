@@ -1,6 +1,6 @@
 /** Moves units between all groups, including the root, without a pause: one by the command, and two more by the request behind it. */
 import { quorate } from '../../harness/quorate-server.ts'
-import type { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
+import type { PartitionOperator } from '../../harness/partition-operator.ts'
 import { dataGroupCount } from './partitioned-ensemble.ts'
 
 /** @returns whether the unit has arrived */

@@ -5,7 +5,7 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
+import { PartitionOperator } from '../../harness/partition-operator.ts'
 import type { Consensus } from '../../harness/consensus.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'

@@ -2,7 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZooKeeper } from '@quorate/client'
-import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
+import { PartitionOperator } from '../../harness/partition-operator.ts'
 import { adminSettings } from '../../harness/admin-api.ts'
 import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { serverMetrics } from '../../harness/four-letter-words.ts'

@@ -4,7 +4,7 @@ import { ZooKeeper } from '@quorate/client'
 import { adminLogin, adminSettings } from '../../../../harness/admin-api.ts'
 import { Ensemble, threeServers } from '../../../../harness/ensemble.ts'
 import { until } from '../../../../harness/wait.ts'
-import { PartitionOperator } from '../../../../bench/partitions/partition-operator.ts'
+import { PartitionOperator } from '../../../../harness/partition-operator.ts'
 import { run } from '../../src/status/status-command.ts'
 import { runTool } from '../tool-run.ts'
 

@@ -1,13 +1,12 @@
-/** What an operator does with `quorate partitions`, through a session that stays open. The interoperability tests use it too. */
-import { ZooKeeper } from '@quorate/client'
+/** What an operator does with `quorate partitions`, through a session that stays open. */
+import { ZooKeeper, ZooKeeperError } from '@quorate/client'
 import type {
   AdminCalls,
   AdminReply,
   PartitionOverview,
 } from '@quorate/partition/admin/admin-messages'
 import type { GroupId } from '@quorate/partition/model/records'
-import { eventually } from '../../harness/wait.ts'
-import { ignoreConnectionLoss } from '../load/writes.ts'
+import { eventually } from './wait.ts'
 
 const timeoutMs = 90_000
 
@@ -80,6 +79,11 @@ export class PartitionOperator {
   [Symbol.asyncDispose](): Promise<void> {
     return this.zk.close()
   }
+}
+
+export function ignoreConnectionLoss(error: unknown): undefined {
+  if (error instanceof ZooKeeperError && error.code === 'ConnectionLoss') return undefined
+  throw error
 }
 
 function waitFor<Result>(
