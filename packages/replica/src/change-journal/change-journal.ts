@@ -210,8 +210,8 @@ export class ChangeJournal extends JournalQueries {
     this.#follow(tree)
     if (this.open === undefined) {
       this.#resume(this.parts.driver.wallMs)
-      // After a restart, only this chunk would show that recording can resume here.
-      if (!this.#isTreeExact && this.#isUnsealed()) this.#writeOpenChunk()
+      // After a restart, only this chunk may show that recording can resume here. That the tree is exact may be known only in memory.
+      if (this.#isUnsealed()) this.#writeOpenChunk()
     }
     if (this.manager.loans !== undefined) this.manager.loans.isLogOpen = true
   }

@@ -322,6 +322,21 @@ test('a member that is killed soon after a received snapshot keeps the changes t
   assert.deepEqual([server.journal.begin.zxid, shown(server.journal).length], [1, 1])
 })
 
+test('a member keeps those changes too if only its leader had told it that the snapshot is exact', (t) => {
+  const server = new JournalServer()
+  const received = treeOf([proposalOf(1, create('/a'))])
+  let isExact = false
+  t.mock.getter(Object.getPrototypeOf(received), 'isExact', () => isExact)
+  server.test.replace(received)
+  isExact = true
+  server.test.log([proposalOf(2, create('/b'))])
+  server.journal.termStarting(server.test.ledger.tree)
+  server.test.log([proposalOf(3, create('/c'))])
+  isExact = false
+  server.killAndStart()
+  assert.deepEqual([server.journal.begin.zxid, shown(server.journal).length], [2, 1])
+})
+
 test('notes survive a kill after a tick, although the transactions are replayed', () => {
   const server = new JournalServer()
   server.commit(create('/a'))
