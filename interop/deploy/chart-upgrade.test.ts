@@ -268,7 +268,7 @@ async function openNamespace(namespace: string) {
   return {
     list,
     helm: async (verb: string, ...args: readonly string[]): Promise<string> =>
-      outputOf(await api.helm([verb, 'shop', ...args, '--namespace', namespace])),
+      outputOf(await api.helm([...verb.split(' '), 'shop', ...args, '--namespace', namespace])),
   }
 }
 
@@ -281,6 +281,21 @@ describe('under an alias', () => {
     const path = '/api/v1/namespaces/aliases/services/shop-locks'
     const { spec } = await api.request<{ spec: { selector: Record<string, string> } }>('GET', path)
     assert.equal(spec.selector['app.kubernetes.io/name'], 'locks')
+  })
+
+  test('a release keeps its cluster domain when the global one changes', async () => {
+    const earlier = await directoryAt('1077c4e28', 'deploy/helm/quorate')
+    const parent = parentChart(chartDirectory, ['zk'])
+    const values = (domain: string): string => `--set=zk.replicas=0,global.clusterDomain=${domain}`
+    for (const [namespace, chart, domain] of [
+      ['earlier-domain', earlier, 'cluster.local'],
+      ['global-domain', chartDirectory, 'first.example'],
+    ] as const) {
+      const { helm } = await openNamespace(namespace)
+      await helm('install', parentChart(chart, ['zk']), values('first.example'))
+      await helm('upgrade', parent, values('second.example'))
+      assert.ok((await helm('get hooks')).includes(`-headless.${namespace}.svc.${domain}"`))
+    }
   })
 
   test('a release of 0.8.0 keeps its names, also if only its volumes are left', async () => {

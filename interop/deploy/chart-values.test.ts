@@ -386,3 +386,45 @@ test('nameOverride replaces the second part of the names, and fullnameOverride b
   ] as const)
     assert.equal((await objectsOf(values)).find(isStatefulSet)!.metadata.name, name)
 })
+
+describe('global values', () => {
+  const textOf = async (values: Values): Promise<string> => JSON.stringify(await objectsOf(values))
+
+  test('imageRegistry replaces the registry of the image', async () => {
+    for (const [imageRegistry, repository, image] of [
+      ['mirror.example', 'quorate', 'mirror.example/quorate'],
+      ['mirror.example/', 'team/quorate', 'mirror.example/team/quorate'],
+      ['mirror.example/proxy', 'ghcr.io/team/quorate', 'mirror.example/proxy/team/quorate'],
+      ['mirror.example', 'registry:5000/quorate', 'mirror.example/quorate'],
+      ['mirror.example/proxy', 'mirror.example/proxy/quorate', 'mirror.example/proxy/quorate'],
+      ['', 'ghcr.io/team/quorate', 'ghcr.io/team/quorate'],
+    ]) {
+      const values = { image: { repository, tag: '1' }, observers: { replicas: 1 } }
+      const text = await textOf({ ...values, global: { imageRegistry } })
+      assert.deepEqual(text.match(/(?<="image":")[^"]+/g), [`${image}:1`, `${image}:1`])
+    }
+  })
+
+  test('imagePullSecrets are added to those of the image', async () => {
+    const global = { imagePullSecrets: ['a', 'b', { name: 'c' }] }
+    assert.match(
+      await textOf({ global, image: { pullSecrets: ['a'] } }),
+      /"imagePullSecrets":\[\{"name":"a"\},\{"name":"b"\},\{"name":"c"\}\]/,
+    )
+  })
+
+  test("clusterDomain applies unless the chart's own is set", async () => {
+    const global = { clusterDomain: 'corp.example' }
+    assert.match(await textOf({ global }), /\.svc\.corp\.example/)
+    assert.equal(await textOf({ global }), await textOf(global))
+    const standard = await textOf({})
+    assert.equal(await textOf({ global, clusterDomain: 'cluster.local' }), standard)
+    assert.equal(await textOf({ global: { clusterDomain: '', other: 1 } }), standard)
+  })
+
+  test('an invalid value is refused by name', async () => {
+    const global = { clusterDomain: 'a..b', imageRegistry: 'https://mirror.example' }
+    const { errors } = await render({ global })
+    for (const name of Object.keys(global)) assert.match(errors, new RegExp(`global[/.]${name}`))
+  })
+})

@@ -18,6 +18,12 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
+# A parent chart can set these for all its dependencies.
+# global:
+#   imageRegistry: Replaces the registry in image.repository.
+#   imagePullSecrets: Added to image.pullSecrets.
+#   clusterDomain: Applies to a new release that has no clusterDomain.
+
 # Further lines of zoo.cfg. They are stored in a ConfigMap, so keep passwords out of them.
 config:
   tickTime: 2000
@@ -166,7 +172,8 @@ updateStrategy: RollingUpdate
 # A server normally stops within seconds. This is the longest that it waits, during a rollout, for another server to recover,
 # or, in a scale-down, to leave the ensemble. It includes the drain that follows SIGTERM: at most quorate.drainTimeout, 10 s by default.
 terminationGracePeriodSeconds: 3600
-clusterDomain: cluster.local
+# Default: global.clusterDomain, or cluster.local.
+clusterDomain: null
 
 podSecurityContext:
   runAsNonRoot: true

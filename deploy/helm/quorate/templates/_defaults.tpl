@@ -5,6 +5,9 @@ Helm removes a key that is null, and `--reuse-values` omits the keys that an ear
 so the defaults are repeated here. A value that is not listed, such as `resources`, is turned off by null.
 */}}
 {{- define "quorate.defaults" -}}
+{{- if and (kindIs "invalid" .Values.clusterDomain) (.Values.global).clusterDomain -}}
+  {{- $_ := set .Values "clusterDomain" (include "quorate.liveClusterDomain" . | default .Values.global.clusterDomain) -}}
+{{- end -}}
 {{- include "quorate.fill" (list .Values (include "quorate.requiredValues" . | fromYaml)) -}}
 {{- range $map := list .Values.podLabels .Values.podAnnotations .Values.nodeSelector .Values.service.annotations .Values.serviceAccount.annotations .Values.serviceMonitor.labels -}}
   {{- range $key, $value := $map -}}

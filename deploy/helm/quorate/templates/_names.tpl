@@ -55,6 +55,18 @@ always with fullnameOverride, because a selector cannot change.
 {{ include "quorate.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
+{{/* global.imageRegistry replaces the registry in image.repository. As for Docker, that is a first part with a dot or a port, or localhost. */}}
+{{- define "quorate.imageRepository" -}}
+{{- $repository := .Values.image.repository -}}
+{{- with (.Values.global).imageRegistry -}}
+  {{- $prefix := printf "%s/" (trimSuffix "/" .) -}}
+  {{- if not (hasPrefix $prefix $repository) -}}
+    {{- $repository = print $prefix (regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "") -}}
+  {{- end -}}
+{{- end -}}
+{{- $repository -}}
+{{- end -}}
+
 {{- define "quorate.joinSecretName" -}}
 {{ default (printf "%s-join" (include "quorate.name" .)) .Values.joinSecret.existingSecret }}
 {{- end -}}

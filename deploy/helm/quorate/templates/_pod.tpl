@@ -20,7 +20,13 @@ spec:
   terminationGracePeriodSeconds: {{ int $values.terminationGracePeriodSeconds }}
   securityContext:
     {{- toYaml $values.podSecurityContext | nindent 4 }}
-  {{- with $values.image.pullSecrets }}
+  {{- $pullSecrets := $values.image.pullSecrets | default list }}
+  {{- range ($values.global).imagePullSecrets }}
+    {{- $name := . }}
+    {{- if kindIs "map" . }}{{ $name = .name }}{{ end }}
+    {{- $pullSecrets = append $pullSecrets $name | compact | uniq }}
+  {{- end }}
+  {{- with $pullSecrets }}
   imagePullSecrets:
     {{- range . }}
     - name: {{ quote . }}
@@ -29,7 +35,7 @@ spec:
   {{- include "quorate.scheduling" (list $values $selector) | nindent 2 }}
   containers:
     - name: quorate
-      image: {{ printf "%s:%s" $values.image.repository (default $root.Chart.AppVersion $values.image.tag) | quote }}
+      image: {{ printf "%s:%s" (include "quorate.imageRepository" $root) (default $root.Chart.AppVersion $values.image.tag) | quote }}
       imagePullPolicy: {{ $values.image.pullPolicy | default (eq (toString $values.image.tag) "latest" | ternary "Always" "IfNotPresent") }}
       command: [node, /conf/start.mjs]
       {{- with concat ($adminSecret | empty | ternary list (list "--set" "quorate.adminPasswordFile=/run/quorate/administrator/password")) ($values.extraArgs | default list) }}

@@ -14,6 +14,18 @@
 {{- toJson $pods -}}
 {{- end -}}
 
+{{/* The cluster domain in the addresses of the installed release's members, or nothing. It cannot change with a parent chart's value. */}}
+{{- define "quorate.liveClusterDomain" -}}
+{{- $namespace := .Release.Namespace -}}
+{{- $prefix := printf "-headless.%s.svc." $namespace -}}
+{{- range lookup "apps/v1" "StatefulSet" $namespace (include "quorate.name" .) | dig "spec" "template" "spec" "volumes" list -}}
+  {{- if eq .name "config" -}}
+    {{- $release := lookup "v1" "ConfigMap" $namespace .configMap.name | dig "data" "release.json" "{}" | fromJson -}}
+    {{- get $release "domain" | splitList $prefix | last -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/*
 Renders an object that the release no longer needs, unchanged, for as long as a pod mounts it. Helm would otherwise delete it.
 Takes a list of the root context, "ConfigMap" or "Secret", and the suffix of the name.
