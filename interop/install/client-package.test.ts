@@ -12,7 +12,7 @@ import type { ServerProcess } from '../../harness/server-process.ts'
 import { codeBlocksOf } from '../../scripts/code-blocks.ts'
 import { packTarballs, type Tarball } from '../../scripts/package-tarballs.ts'
 import { installTool } from './tools.ts'
-import { installNode, packRoot, UserProject } from './user-project.ts'
+import { installNode, newestNodeVersion, packRoot, UserProject } from './user-project.ts'
 
 const scratch = scratchDirectory('client-package')
 const oldestNode = '22.15.0'
@@ -74,7 +74,7 @@ describe('the package for applications', { timeout: 900_000 }, () => {
   const commandByRuntime: Readonly<Record<string, () => [string, ...string[]]>> = {
     'the oldest Node': () => [installNode(oldestNode)],
     'this Node': () => ['node'],
-    'Node 26': () => [installNode('26.15.1')],
+    'the newest Node': () => [installNode(newestNodeVersion)],
     Bun: () => [installTool('@oven/bun-linux-x64-baseline', 'bin/bun'), '--no-install'],
     Deno: () => [
       'env',
