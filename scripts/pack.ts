@@ -1,8 +1,8 @@
 /** `npm run pack`: writes the tarballs of the published packages. */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { packTarballs, publishedPackages } from './package-tarballs.ts'
-import { rootDirectory } from './repository.ts'
+import { packTarballs } from './package-tarballs.ts'
+import { publishedPackages, rootDirectory } from './repository.ts'
 
 const directory = join(rootDirectory, 'tarballs')
 rmSync(directory, { recursive: true, force: true })

@@ -8,23 +8,13 @@ import {
   writeRecipesPackage,
   writeTestkitPackage,
 } from './application-package.ts'
-import { type Manifest, rootDirectory } from './repository.ts'
+import { type Manifest, type PackageName, rootDirectory } from './repository.ts'
 
 const writerByPackage = {
   '@quorate/client': writeClientPackage,
   '@quorate/recipes': writeRecipesPackage,
   '@quorate/testkit': writeTestkitPackage,
 }
-
-export type PackageName = `@quorate/${'client' | 'recipes' | 'testkit'}` | 'quorate'
-
-/** The npm packages, each after those that it needs. The other workspaces are bundled into these. */
-export const publishedPackages: readonly PackageName[] = [
-  '@quorate/client',
-  '@quorate/recipes',
-  '@quorate/testkit',
-  'quorate',
-]
 
 export interface Tarball {
   readonly manifest: Manifest

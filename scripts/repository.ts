@@ -5,6 +5,16 @@ import { fileURLToPath } from 'node:url'
 
 export const rootDirectory: string = dirname(dirname(fileURLToPath(import.meta.url)))
 
+export type PackageName = `@quorate/${'client' | 'recipes' | 'testkit'}` | 'quorate'
+
+/** The npm packages, each after those that it needs. The other workspaces are bundled into these. */
+export const publishedPackages: readonly PackageName[] = [
+  '@quorate/client',
+  '@quorate/recipes',
+  '@quorate/testkit',
+  'quorate',
+]
+
 /** Names of the packages (`packages/…`), in alphabetical order. */
 export function packageNames(): readonly string[] {
   return readdirSync(join(rootDirectory, 'packages'), { withFileTypes: true })

@@ -19,6 +19,9 @@ defaults:
 env:
   IMAGE_REPOSITORY: ghcr.io/${{ github.repository }}
   NPM_REGISTRY: https://registry.npmjs.org/
+  # The only place that names the published packages: NPM_PACKAGE, and client, recipes and testkit in NPM_SCOPE. Choose names that you own.
+  NPM_PACKAGE: quorate
+  NPM_SCOPE: '@quorate'
 
 jobs:
   version:
@@ -112,11 +115,34 @@ jobs:
           path: release
           compression-level: 0
 
-  # Only the following jobs can publish, each to one place, and they install nothing from npm. An image can be deleted but an npm version
+  # Nothing is published unless every npm package exists and trusts this workflow.
+  npm-check:
+    if: github.event_name == 'push'
+    needs: assemble
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    environment: npm
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+          path: release
+      - run: node scripts/publishing/main.ts check-npm
+
+  # The following jobs publish, each to one place, and they install nothing from npm. An image can be deleted but an npm version
   # cannot be replaced, so the images go first. The GitHub release announces the rest, so it goes last.
   containers:
     if: github.event_name == 'push'
-    needs: assemble
+    needs: npm-check
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -182,15 +208,11 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 24
-          registry-url: ${{ env.NPM_REGISTRY }}
       - uses: actions/download-artifact@v7
         with:
           name: release
           path: release
       - run: node scripts/publishing/main.ts publish-npm
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
-          NPM_CONFIG_PROVENANCE: 'true'
 
   github:
     if: github.event_name == 'push'

@@ -12,6 +12,7 @@ import { ReleaseJob } from './release-job.ts'
 
 interface Job {
   readonly if?: string
+  readonly environment?: string
   readonly needs?: string | readonly string[]
   readonly permissions?: Readonly<Record<string, string>>
   readonly steps: readonly { readonly run?: string }[]
@@ -48,7 +49,8 @@ test('the jobs run the steps in order, after the check of the version', () => {
     ['servers', 'version', null],
     ['libraries', 'version', ['pack-npm', 'pack-chart']],
     ['assemble', ['servers', 'libraries'], ['index-images', 'write-checksums']],
-    ['containers', 'assemble', ['push-images', 'push-chart']],
+    ['npm-check', 'assemble', ['check-npm']],
+    ['containers', 'npm-check', ['push-images', 'push-chart']],
     ['npm', 'containers', ['publish-npm']],
     ['github', 'npm', ['create-release']],
   ])
@@ -57,11 +59,17 @@ test('the jobs run the steps in order, after the check of the version', () => {
 test('a job that can publish runs only for a tag, and installs nothing from npm', () => {
   assert.deepEqual(permissions, { contents: 'read' })
   const privileged = Object.keys(jobs).filter((name) => jobs[name]!.permissions !== undefined)
-  assert.deepEqual(privileged, ['containers', 'npm', 'github'])
+  assert.deepEqual(privileged, ['npm-check', 'containers', 'npm', 'github'])
   for (const name of privileged) {
     assert.equal(jobs[name]!.if, "github.event_name == 'push'")
     assert.doesNotMatch(scriptOf(jobs[name]!), /(?<!-)\bnp[mx]\b/)
   }
+})
+
+test('the workflow uses no stored secret, and checks npm with the identity that publishes', () => {
+  assert.doesNotMatch(JSON.stringify(jobs), /secrets\./)
+  const identityOf = (job: Job): unknown => [job.environment, job.permissions]
+  assert.deepEqual(identityOf(jobs['npm-check']!), identityOf(jobs['npm']!))
 })
 
 test('a tag must be that of a release version, but a dry run accepts any', async () => {

@@ -10,7 +10,7 @@ import { packChart, pushChart } from './chart.ts'
 import { checkVersion } from './check-version.ts'
 import { createRelease, writeChecksums } from './github-release.ts'
 import { indexImages, pushImages } from './images.ts'
-import { publishPackages } from './npm-registry.ts'
+import { checkPackages, publishPackages } from './npm-registry.ts'
 
 const stepByName = new Map<string, () => Promise<void> | void>([
   ['check-version', checkVersion],
@@ -18,6 +18,7 @@ const stepByName = new Map<string, () => Promise<void> | void>([
   ['pack-chart', packChart],
   ['index-images', indexImages],
   ['write-checksums', writeChecksums],
+  ['check-npm', () => void checkPackages()],
   ['push-images', pushImages],
   ['push-chart', pushChart],
   ['publish-npm', publishPackages],

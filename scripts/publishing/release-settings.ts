@@ -8,7 +8,13 @@ export const version: string = currentVersion()
 export const isDevelopment: boolean = version.endsWith('-dev')
 export const releaseDirectory: string = resolve('release')
 
-/** The name that `npm pack` gives the file. */
+/** The name on the registry of a package that has `name` in the checkout. */
+export function publishedName(name: string): string {
+  if (name === 'quorate') return variable('NPM_PACKAGE')
+  return name.replace('@quorate', variable('NPM_SCOPE'))
+}
+
+/** The name that `npm pack` gives the file. A release's files keep the names of the checkout. */
 export function tarballName(name: string): string {
   return `${name.replace('@', '').replace('/', '-')}-${version}.tgz`
 }

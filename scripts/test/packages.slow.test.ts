@@ -14,12 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
-import {
-  installProject,
-  packTarballs,
-  publishedPackages,
-  type Tarball,
-} from '../package-tarballs.ts'
+import { installProject, packTarballs, type Tarball } from '../package-tarballs.ts'
 import {
   filesBelow,
   librariesOf,
@@ -28,6 +23,7 @@ import {
   packageNames,
   readText,
   rootDirectory,
+  publishedPackages,
 } from '../repository.ts'
 
 /** CI runs this file beside other suites. */

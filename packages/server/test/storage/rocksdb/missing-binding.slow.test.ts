@@ -26,7 +26,7 @@ test('the advice names the native package if npm runs on an old Node, and the pl
     /--save-exact --prefix '\/my app' \S+rocksdb-js@\S+ \S+rocksdb-js-linux-x64-glibc@/,
   )
   assert.match(
-    installAdvice('/opt/node/lib/node_modules/quorate/dist/main.js', '/opt/node/bin/node'),
+    installAdvice('/opt/node/lib/node_modules/@owner/quorate/dist/main.js', '/opt/node/bin/node'),
     /--global --prefix \/opt\/node \S+rocksdb-js@[\d.]+"/,
   )
 })
