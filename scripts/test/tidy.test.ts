@@ -223,6 +223,16 @@ test('examples import only what the installed package exports', () => {
   assert.deepEqual(wrong, [])
 })
 
+// Outside a project that has Quorate, npx would download and run the registry's package of that name, which may be anybody's.
+test('no page or message fetches the name quorate from the registry', () => {
+  const fetching =
+    /\b(?:npx|npm (?:exec|x|install|i|add))(?: (?!--no-install)-\S+)* @?quorate\b(?!@(?:file|npm):|-)/g
+  const found = [...pages, ...filesBelow('deploy', '.md'), ...sourceFiles()].flatMap((file) =>
+    (readText(file).match(fetching) ?? []).map((command) => `${file}: ${command}`),
+  )
+  assert.deepEqual(found, [], 'write `npx --no-install quorate`, or install by path')
+})
+
 test('the manual has at most 36,000 words outside its reference, internals and decisions', () => {
   const wordCount = filesBelow('docs', '.md')
     .filter((page) => !/^docs\/(?:reference|internals|adr)\//.test(page))
