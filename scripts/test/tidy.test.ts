@@ -233,11 +233,11 @@ test('no page or message fetches the name quorate from the registry', () => {
   assert.deepEqual(found, [], 'write `npx --no-install quorate`, or install by path')
 })
 
-test('the manual has at most 36,000 words outside its reference, internals and decisions', () => {
+test('the manual has at most 35,400 words outside its reference, internals and decisions', () => {
   const wordCount = filesBelow('docs', '.md')
     .filter((page) => !/^docs\/(?:reference|internals|adr)\//.test(page))
     .reduce((sum, page) => sum + (readText(page).match(/\S+/g)?.length ?? 0), 0)
-  assert.ok(wordCount <= 36_000, `found ${wordCount} words; move rare cases to docs/reference`)
+  assert.ok(wordCount <= 35_400, `found ${wordCount} words; move rare cases to docs/reference`)
 })
 
 test('links between pages lead to existing files and headings', () => {
