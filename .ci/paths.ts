@@ -228,6 +228,8 @@ const table: Readonly<Record<string, Paths>> = {
   'long/fresh-seeds': [simulation, source('consensus'), source('replica')],
   'long/image-archive': ['deploy/image', 'scripts/packaging'],
   'long/install': tarballs,
+  'long/install-clone': tarballs,
+  'long/install-git': [tarballs, 'docs/getting-started.md'],
   'long/migration': ['deploy/package', 'deploy/systemd', 'docs/guides/migrate-from-apache.md'],
   'long/package-upgrade': ['deploy/package', 'deploy/systemd', 'docs/operations/upgrade.md'],
   'long/partitions': [simulation, source('partition')],

@@ -81,7 +81,7 @@ export class UserProject {
     const options = {
       cwd: this.directory,
       env: this.#environment(),
-      timeout: 600_000,
+      timeout: 900_000,
       maxBuffer: 2 ** 26,
     }
     const { stdout } = await promisify(execFile)(command, args, options).catch(

@@ -49,7 +49,7 @@ export class ReleaseJob {
       command: 'env',
       args: ['-i', ...pairs, ...command],
       directory: this.directory,
-      timeoutMs: 300_000,
+      timeoutMs: 900_000,
     })
   }
 }
