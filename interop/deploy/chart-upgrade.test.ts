@@ -286,14 +286,13 @@ describe('under an alias', () => {
   test('a release keeps its cluster domain when the global one changes', async () => {
     const earlier = await directoryAt('1077c4e28', 'deploy/helm/quorate')
     const parent = parentChart(chartDirectory, ['zk'])
-    const values = (domain: string): string => `--set=zk.replicas=0,global.clusterDomain=${domain}`
     for (const [namespace, chart, domain] of [
       ['earlier-domain', earlier, 'cluster.local'],
       ['global-domain', chartDirectory, 'first.example'],
     ] as const) {
       const { helm } = await openNamespace(namespace)
-      await helm('install', parentChart(chart, ['zk']), values('first.example'))
-      await helm('upgrade', parent, values('second.example'))
+      await helm('install', parentChart(chart, ['zk']), inDomain('first.example'))
+      await helm('upgrade', parent, inDomain('second.example'))
       assert.ok((await helm('get hooks')).includes(`-headless.${namespace}.svc.${domain}"`))
     }
   })
@@ -325,4 +324,8 @@ function parentChart(chart: string, aliases: readonly string[]): string {
   writeFileSync(join(directory, 'Chart.yaml'), JSON.stringify(metadata))
   cpSync(chart, join(directory, 'charts', 'quorate'), { recursive: true })
   return directory
+}
+
+function inDomain(domain: string): string {
+  return `--set=zk.replicas=0,global.clusterDomain=${domain}`
 }

@@ -387,9 +387,11 @@ test('nameOverride replaces the second part of the names, and fullnameOverride b
     assert.equal((await objectsOf(values)).find(isStatefulSet)!.metadata.name, name)
 })
 
-describe('global values', () => {
-  const textOf = async (values: Values): Promise<string> => JSON.stringify(await objectsOf(values))
+async function textOf(values: Values): Promise<string> {
+  return JSON.stringify(await objectsOf(values))
+}
 
+describe('global values', () => {
   test('imageRegistry replaces the registry of the image', async () => {
     for (const [imageRegistry, repository, image] of [
       ['mirror.example', 'quorate', 'mirror.example/quorate'],

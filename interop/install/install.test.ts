@@ -173,7 +173,9 @@ it("each npm installs the client's and the test kit's tarballs", { timeout }, as
 
 /** Runs the lines of "Getting started" that follow `npm init`. @returns what the terminal shows */
 function installAsDocumented(project: UserProject, url: string): Promise<string> {
-  const { text } = codeBlocksOf('docs/getting-started.md').find((it) => it.text.includes('git+'))!
+  const { text } = codeBlocksOf('docs/getting-started.md').find((block) =>
+    block.text.includes('git+'),
+  )!
   project.write('install.sh', text.split('npm init -y')[1]!.replace(/git\+\S+/, url))
   return project.run('script', '-qec', 'sh -e install.sh', '/dev/null')
 }

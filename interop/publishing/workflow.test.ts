@@ -68,7 +68,6 @@ test('a job that can publish runs only for a tag, and installs nothing from npm'
 
 test('the workflow uses no stored secret, and checks npm with the identity that publishes', () => {
   assert.doesNotMatch(JSON.stringify(jobs), /secrets\./)
-  const identityOf = (job: Job): unknown => [job.environment, job.permissions]
   assert.deepEqual(identityOf(jobs['npm-check']!), identityOf(jobs['npm']!))
 })
 
@@ -111,3 +110,7 @@ test('the GitHub release appears once, with every file and its checksum, also af
     /^release create v1\.2\.3 .*--draft .*\nrelease upload .* quorate\.deb quorate\.tgz SHA256SUMS\nrelease edit .*--draft=false\n$/,
   )
 })
+
+function identityOf(job: Job): unknown {
+  return [job.environment, job.permissions]
+}

@@ -26,8 +26,7 @@ async function openGroup(t: TestContext) {
     const member = { zk, partitioner, stopping: Promise.resolve(), ended: Promise.resolve() }
     member.ended = partitioner.run(async (item, { signal, token }) => {
       if (ownerByItem.has(item)) problems.push(`${item} has two owners`)
-      if (token <= (tokenByItem.get(item) ?? 0))
-        problems.push(`the token of ${item} has not risen`)
+      if (token <= (tokenByItem.get(item) ?? 0)) problems.push(`the token of ${item} has not risen`)
       ownerByItem.set(item, identifier)
       tokenByItem.set(item, token)
       await once(signal, 'abort')
