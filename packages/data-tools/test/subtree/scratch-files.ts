@@ -1,11 +1,9 @@
-/** Directories for one test file, removed at its end. */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+/** Directories of files, which are removed when the process exits. */
+import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { after } from 'node:test'
+import { scratchDirectory } from '../../../../harness/scratch.ts'
 
-const scratch = mkdtempSync(join(tmpdir(), 'quorate-directory-'))
-after(() => rmSync(scratch, { recursive: true, force: true }))
+const scratch = scratchDirectory('directory')
 
 export type Files = Readonly<Record<string, string | Uint8Array | { readonly link: string }>>
 
