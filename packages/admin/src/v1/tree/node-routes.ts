@@ -5,7 +5,7 @@ import { serve } from '../serve-route.ts'
 import type { Users } from '../users/users.ts'
 import type { ChildLists } from './child-lists.ts'
 import { aclJson, aclOf, statJson, valueBytes, valueJson } from './node-json.ts'
-import { createNode, deleteNode, writeExpecting } from './node-writes.ts'
+import { createNode, deleteNode, setAcl, setValue } from './node-writes.ts'
 
 export function registerNodeReads(app: AdminApp, users: Users): void {
   serve(app, 'GET /v1/node', (request) =>
@@ -48,9 +48,7 @@ export function registerNodeWrites(
     users.use(request, async (zk) => {
       const { path } = request.query
       const { value, version, czxid } = request.body
-      const stat = await writeExpecting(zk, { path, field: 'version', version, czxid }, () =>
-        zk.set(path, valueBytes(value), { version }),
-      )
+      const stat = await setValue(zk, { path, version, czxid }, valueBytes(value))
       return { path, stat: statJson(stat) }
     }),
   )
@@ -58,18 +56,14 @@ export function registerNodeWrites(
     users.use(request, async (zk) => {
       const { path } = request.query
       const { acl, aversion: version, czxid } = request.body
-      const stat = await writeExpecting(zk, { path, field: 'aversion', version, czxid }, () =>
-        zk.setAcl(path, aclOf(acl), { version }),
-      )
+      const stat = await setAcl(zk, { path, version, czxid }, aclOf(acl))
       return { path, stat: statJson(stat) }
     }),
   )
   serve(app, 'DELETE /v1/node', (request) =>
     users.use(request, async (zk) => {
       const { query } = request
-      const deletedCount = await writeExpecting(zk, { ...query, field: 'version' }, () =>
-        deleteNode(zk, query),
-      )
+      const deletedCount = await deleteNode(zk, query)
       lists.forget(posix.dirname(query.path))
       return { path: query.path, deletedCount }
     }),
