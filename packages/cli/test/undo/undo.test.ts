@@ -260,6 +260,33 @@ test('a value that is written just before its ACL is widened gets the narrow ACL
   assert.deepEqual((await zk.getAcl('/w')).acl, [of('app')])
 })
 
+test('a node that is created again just before its large value or its ACL is set is reported', async (t) => {
+  for (const [method, part] of [
+    ['set', 'value'],
+    ['setAcl', 'ACL'],
+  ] as const) {
+    const path = await zk.create(`/again-${part}`, method === 'set' ? 'x'.repeat(1_048_500) : '')
+    const time = await mark()
+    await zk.delete(path)
+    await zk.create(path, '', { acl: method === 'set' ? openAcl : [...openAcl, of('app')] })
+    const { mock } = t.mock.method(
+      ZooKeeper.prototype,
+      method,
+      async function (this: ZooKeeper, ...args: [string, never, { version: number }]) {
+        mock.restore()
+        await zk.delete(path)
+        await zk.create(path, '')
+        if (method === 'set') for (let i = 0; i < args[2].version; i++) await zk.set(path, '')
+        return await this[method](...args)
+      },
+    )
+    const { code, output } = await undo(path, time, '--yes', '--json')
+    const [conflict] = (JSON.parse(output) as UndoResult).conflicts
+    assert.equal(code, 1)
+    assert.match(conflict.reason, new RegExp(`has overwritten the new node's ${part}`))
+  }
+})
+
 test('neither value is ever readable under the ACL of the other, also after an interruption', async (t) => {
   await zk.create('/s', 'old', { acl: [of('app'), of('old')] })
   const state = await stateOf(zk, '/s')

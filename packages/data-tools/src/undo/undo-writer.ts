@@ -281,7 +281,10 @@ export class UndoWriter {
       const before = version === 0 ? live!.stat.version : (version - 1) | 0
       const kept = { ...step, past: { ...past!, value: live!.value }, version: before }
       if (before !== live!.stat.version) await this.#multi(writesOf(kept, this.#options))
-      return this.#track(this.#zk.set(path, past!.value, { version: before }))
+      const reply = this.#zk.set(path, past!.value, { version: before })
+      await this.#track(reply)
+      if ((await reply).czxid !== live!.stat.czxid) step.problem = replacementGot('value')
+      return undefined
     })
     return failure?.code
   }
@@ -336,10 +339,12 @@ export class UndoWriter {
   /** No multi can set an ACL, so the node's identity is checked just before and after. */
   async #setAcl(step: Step, acl: readonly Acl[]): Promise<boolean> {
     const { czxid, version, aversion } = this.#expected(step)
+    let hasSetOther = false
     const result = await attempt(async () => {
       if (await this.#isUnchanged(step)) {
         const stat = await this.#zk.setAcl(step.path, acl, { version: aversion })
-        if (stat.czxid !== czxid || stat.version === version) return stat
+        hasSetOther = stat.czxid !== czxid
+        if (hasSetOther || stat.version === version) return stat
         // Another client has just written a value, which was meant for the readers of the ACL before.
         const before = this.#interim.has(step) ? openAclOf(step)! : step.live!.acl
         if (!isMasked(before)) await this.#zk.setAcl(step.path, before, { version: stat.aversion })
@@ -349,7 +354,8 @@ export class UndoWriter {
       return isDeepStrictEqual(now.acl, acl) ? now.stat : undefined
     })
     if (result instanceof ZooKeeperError || result?.czxid !== czxid) {
-      step.problem = result instanceof ZooKeeperError ? problemOf(result.code) : concurrentChange
+      if (result instanceof ZooKeeperError) step.problem = problemOf(result.code)
+      else step.problem = hasSetOther ? replacementGot('ACL') : concurrentChange
       return false
     }
     this.#expectedByStep.set(step, { czxid, version, aversion: result.aversion })
@@ -392,6 +398,11 @@ async function attempt<T>(call: () => Promise<T>): Promise<T | ZooKeeperError> {
       if (error instanceof ZooKeeperError && refusals.has(error.code)) return error
       if (!hasCode(error, 'ConnectionLoss') || count === attemptsMax) throw error
     }
+}
+
+/** For a write that no multi can combine with the check of the node's czxid. */
+function replacementGot(part: 'value' | 'ACL'): string {
+  return `another client has just deleted it and created it again, and the undo has overwritten the new node's ${part}`
 }
 
 function problemOf(code: string): string {
