@@ -27,6 +27,9 @@ export function serveAdmin(
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (answerProbe(context, request, response)) return
+    // Behind a load balancer, a client cannot otherwise tell which member has answered.
+    const serverId = context.parts()?.core.inspection.serverId
+    if (serverId !== undefined) response.setHeader('quorate-server-id', serverId)
     const address = clientAddressOf(request, admin.usesForwardedFor)
     if (requestsPerSecond > 0 && !rates.take(address)) {
       const message = `${address} has sent more than ${requestsPerSecond} requests per second. Slow down, or raise quorate.admin.requestsPerSecond.`

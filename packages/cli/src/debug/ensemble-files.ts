@@ -1,4 +1,5 @@
 /** Finds the members, also without a quorum, and collects their files. */
+import { isDeepStrictEqual } from 'node:util'
 import { ensembleSchema } from '@quorate/admin/v1/contract/ensemble'
 import { formatHostPort, type HostPort } from '@quorate/protocol/peer/host-port'
 import { parseJson } from '@quorate/protocol/platform/json'
@@ -21,13 +22,16 @@ export async function collect(options: StatusArguments, access: Access): Promise
   const survey = async (addresses: readonly HostPort[]): Promise<Status> => {
     const status = await statusOf({ ...options, addresses }, access)
     const visits = status.members.map(async ({ id, address, probe, sharers }) => {
-      if (address === undefined || sharers) miss(`server ${id ?? '?'}`, unknownAddress)
-      const name = address && formatHostPort(address)
-      if (name === undefined || filesByMember.has(name)) return
+      if (address === undefined) return miss(`server ${id ?? '?'}`, unknownAddress)
+      const isShared =
+        sharers !== undefined ||
+        status.members.filter((it) => isDeepStrictEqual(it.address, address)).length > 1
+      const name = isShared && id !== undefined ? `server ${id}` : formatHostPort(address)
+      if (filesByMember.has(name)) return
       if (probe?.state === 'unreachable') return miss(name, probe.reason)
-      // Members behind a load balancer share one address, which is visited once.
+      // This keeps the members in order.
       filesByMember.set(name, new Map())
-      filesByMember.set(name, await memberFiles(address!, access))
+      filesByMember.set(name, await memberFiles(address, access, { serverId: id, isShared }))
     })
     await Promise.all(visits)
     return status

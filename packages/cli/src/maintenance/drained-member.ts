@@ -8,6 +8,7 @@ import type { Drain } from '@quorate/admin/v1/contract/maintenance'
 import { parseConnectString } from '@quorate/client/connection/connect-string'
 import { formatHostPort } from '@quorate/protocol/peer/host-port'
 import type { Failure } from '../arguments/command.ts'
+import { UsageError } from '../arguments/usage-error.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import type { AdminServer } from '../connection/admin-request.ts'
 import { type AdminTarget, adminServersOf } from '../connection/admin-target.ts'
@@ -22,7 +23,10 @@ type ReachedMember = AdminServer & { readonly agent: Agent; readonly serverId: n
 const oneConnection = { keepAlive: true, maxSockets: 1 }
 const withPort = (own: string, port = 2181): string => (own.includes(':') ? own : `${own}:${port}`)
 
-/** Without an ID, a drain takes the member that answers, and an undo one that is draining. */
+/**
+ * Without an ID, a drain takes the only member that answers, and an undo one that is draining.
+ * @throws UsageError if a drain has no ID and several members answer
+ */
 export async function reachMember(
   target: AdminTarget,
   { serverId, isUndo }: { readonly serverId: number | undefined; readonly isUndo: boolean },
@@ -32,6 +36,7 @@ export async function reachMember(
   const otherById = new Map<number, ReachedMember>()
   let failure: Failure | undefined
   const [address] = target.addresses
+  const needsOnlyMember = serverId === undefined && !isUndo
   const search = async (where: readonly AdminServer[]): Promise<ReachedMember | undefined> => {
     const servers = new Set(where)
     for (let turn = 0; turn < (otherById.size > 1 ? connectionsMax : 16); turn++)
@@ -42,7 +47,7 @@ export async function reachMember(
           const found = { ...server, agent, serverId: drain.serverId }
           const isOwn =
             address && drain.address && withPort(drain.address) === formatHostPort(address)
-          const isCandidate = !isUndo || isOwn || drain.state !== 'active'
+          const isCandidate = isOwn || (isUndo && drain.state !== 'active')
           if (serverId === undefined ? isCandidate : drain.serverId === serverId) return found
           otherById.set(drain.serverId, found)
         } catch (error) {
@@ -52,6 +57,7 @@ export async function reachMember(
           if (!code?.startsWith('ECONN') && status !== 503) servers.delete(server)
         }
         agent.destroy()
+        if (needsOnlyMember && otherById.size > 1) return undefined
       }
     return undefined
   }
@@ -60,9 +66,12 @@ export async function reachMember(
   const [other] = otherById.values()
   if (other === undefined) throw failure!
   // The members behind one client address may each name an admin address of their own.
+  const mayBeClientPort = address !== undefined && other.url.host !== formatHostPort(address)
   const isShared =
-    otherById.size > 1 || (address && (await isSharedAddress(address, credentials.tls)))
+    otherById.size > 1 || (mayBeClientPort && (await isSharedAddress(address, credentials.tls)))
   if (serverId === undefined && !isShared) return other
+  if (needsOnlyMember)
+    throw new UsageError('Several members answer at the address in --server. Choose one with --id.')
   // A balancer that checks readiness no longer offers a drained member.
   const own = (isShared || isUndo) && (await memberAddresses(other)).get(serverId ?? -1)
   if (own) {

@@ -197,7 +197,8 @@ for (const policy of [inTurn, atRandom]) {
   it(`drains and restores the member that it names (${policy.name})`, async () => {
     await using admin = await TcpProxy.start(policy(adminPorts))
     const url = `http://${admin.address}`
-    for (const id of [undefined, 1, 3]) await drainAndUndo(url, adminPorts, id)
+    assert.match(await outcome('drain --force', url), /^2 .*Several members.*--id/)
+    for (const id of [1, 3]) await drainAndUndo(url, adminPorts, id)
     for (const line of ['drain --undo', 'drain --id 9'])
       assert.match(await outcome(line, url), /^1 .*Nothing has changed/)
   })
@@ -285,6 +286,8 @@ it('takes a tunnel for the one member behind it', async () => {
     new RegExp(`\n3 +${client.address} `),
   )
   assert.match(await outcome('drain --undo', `http://${admin.address}`), /^0 Server 3 /)
+  await drainAndUndo(`http://${admin.address}`, adminPorts)
+  await drainAndUndo(`localhost:${cluster.members[2].port}`, adminPorts)
   assert.match(await outcome('drain --id 1', `http://${admin.address}`), /^1 .*Nothing has changed/)
   const leave = `leave --dry-run --secret-file ${cluster.secretFile}`
   assert.match(await outcome(leave, client.address), /Server 3 /)

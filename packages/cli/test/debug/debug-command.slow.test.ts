@@ -6,12 +6,15 @@ import { join } from 'node:path'
 import { it, type TestContext } from 'node:test'
 import { serverSettingsSchema } from '@quorate/admin/v1/contract/settings'
 import { creatorAcl, digestId, ZooKeeper } from '@quorate/client'
+import { parseAdminListing } from '@quorate/server/four-letter-words/admin-word'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { freePorts } from '../../../../harness/ports.ts'
 import { quorate } from '../../../../harness/quorate-server.ts'
+import { TcpProxy } from '../../../../harness/tcp-proxy.ts'
 import { eventually } from '../../../../harness/wait.ts'
 import { storeRules, verifier } from '../../../admin/test/access/stored-rules.ts'
 import { run } from '../../src/debug/debug-command.ts'
+import { memberFiles } from '../../src/debug/member-files.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 import { debug } from './debug-run.ts'
@@ -26,6 +29,11 @@ function file(name: string, text: string): string {
 
 function tlsFlags(pems: object): string[] {
   return Object.entries(pems).flatMap(([name, pem]) => [`--tls-${name}`, file(name, pem as string)])
+}
+
+function inTurn(ports: readonly number[]): () => number {
+  let turn = 0
+  return () => ports[turn++ % ports.length]
 }
 
 function login(user: string, password: string): string[] {
@@ -61,6 +69,51 @@ for (const consensus of ['zab', 'raft', 'paxos'] as const)
     assert.doesNotMatch((await debug(first, '--no-discover')).summary, new RegExp(observer))
     assert.equal((await debug(second)).code, 4)
   })
+
+it('keeps the members apart behind a load balancer', async () => {
+  await using ensemble = await startEnsemble(3, { admin: true, settings })
+  const { members } = ensemble
+  await using admin = await TcpProxy.start(
+    inTurn(members.map(({ adminUrl }) => Number(new URL(adminUrl).port))),
+  )
+  // A real balancer has the members' port numbers. This one changes the ports that they report instead.
+  await using client: TcpProxy = await TcpProxy.start(inTurn(members.map(({ port }) => port)), {
+    forward(socket, dial) {
+      const member = socket.pipe(dial())
+      member.on('end', () => socket.end())
+      member.on('data', (bytes: Buffer) => {
+        const listing = parseAdminListing(String(bytes))
+        const ports = { clientPorts: [client.port], admin: { ...listing?.admin, port: admin.port } }
+        socket.write(listing ? JSON.stringify({ ...listing, ...ports }) : bytes)
+      })
+    },
+  })
+  const { read } = await debug(client.address, '--no-discover')
+  const ids = ['metrics.txt', 'ensemble.json', 'timeline.json', 'configuration.json'].map(
+    (name) => /(?:serverId|server_id)(?:="|": )(\d)/.exec(read(client.address, name))![1],
+  )
+  assert.equal(new Set(ids).size, 1)
+
+  const access = { timeoutMs: 20_000 }
+  for (const { id, mode } of members) {
+    const address = { host: '127.0.0.1', port: client.port }
+    const files = await memberFiles(address, access, { serverId: id, isShared: true })
+    assert.match(files.get('srvr.txt')!.text!, new RegExp(`Mode: ${mode}`))
+    assert.match(files.get('metrics.txt')!.text!, new RegExp(`server_id="${id}"`))
+    assert.match(files.get('timeline.json')!.text!, new RegExp(`^{\\s*"serverId": ${id}`))
+  }
+})
+
+it('has a folder for each member that only a load balancer reaches', async () => {
+  // The server lines lack the TLS ports.
+  await using ensemble = await startEnsemble(3, { tls: true, settings })
+  await using client = await TcpProxy.start(inTurn(ensemble.members.map(({ port }) => port)))
+  const { read, namesOf } = await debug(client.address, ...tlsFlags(await ensemble.certificate()))
+  for (const { id, mode } of ensemble.members) {
+    assert.deepEqual(namesOf(`server ${id}`), ['srvr.txt'])
+    assert.match(read(`server ${id}`, 'srvr.txt'), new RegExp(`Mode: ${mode}`))
+  }
+})
 
 it('has the settings of a server that is waiting to join', async (t) => {
   const [port, adminPort, quorumPort, electionPort, absentPort] = await freePorts(5)
