@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { pathWatchRequest } from '@quorate/protocol/client/client-records'
+import { addWatchRequest, pathWatchRequest } from '@quorate/protocol/client/client-records'
 import { OpCode, Xid } from '@quorate/protocol/client/op-code'
 import { formatSessionId } from '@quorate/protocol/txn/zxid'
 import { startServer, type TestServer } from '@quorate/testkit'
 import { LineLog } from '../../../../harness/line-log.ts'
 import { sessionDetailSchema, sessionPageSchema } from '../../src/v1/contract/sessions.ts'
-import { administrator, administratorSettings, send } from '../admin-fixture.ts'
+import { administrator, administratorSettings, send, startAdminServer } from '../admin-fixture.ts'
 import { endedSession, endSession, fetchUntil } from './diagnosis-api.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { noBody } from '../../../server/test/server-fixture.ts'
@@ -154,3 +154,21 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
     assert.equal((await endedSession(server, id)).end?.cause, 'not-resumed')
   })
 })
+
+for (const [name, more] of Object.entries({
+  'a plain': {},
+  'a partitioned': { 'quorate.partitions': '/t/*', 'quorate.partitions.groups': 1 },
+}))
+  it(`counts each of more than 1,000 watches once on ${name} server`, async () => {
+    await using server = await startAdminServer(more)
+    const zk = await server.client()
+    await zk.create('/t/a', '', { createParents: true })
+    const client = await RawSession.open(server.port, { timeOut: 60_000 })
+    const paths = Array.from({ length: 1_001 }, (_, at) => `/t/a/${at}`)
+    for (const path of [...paths, '/t']) {
+      client.send(OpCode.addWatch, addWatchRequest, { path, mode: path === '/t' ? 1 : 0 })
+      await client.reply()
+    }
+    const url = `/v1/sessions/${formatSessionId(client.sessionId)}`
+    assert.equal((await fetchUntil(server, url, sessionDetailSchema)).watchCount, 1_002)
+  })

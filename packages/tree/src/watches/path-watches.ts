@@ -36,6 +36,8 @@ interface Holder<W> {
   watcher: W | undefined
   first: number
   count: number
+  /** The number of its counted modes, minus `count`. It stays 0 while all its watches are standard ones. */
+  surplus: number
   /** The listings in progress, each with the watch that it yields next. */
   cursors: Set<{ watch: number }> | undefined
 }
@@ -51,6 +53,12 @@ export class PathWatches<W> {
   readonly #closed: Holder<W>[] = []
   #watchCount = 0
   #recursiveCount = 0
+  readonly #countedModes: number
+
+  /** @param countedModes the modes that {@link modeCountOf} counts, which include the standard one */
+  constructor(countedModes: number = WatchMode.any) {
+    this.#countedModes = countedModes
+  }
 
   /** Pairs of a watcher and a path. */
   get watchCount(): number {
@@ -197,6 +205,12 @@ export class PathWatches<W> {
     return this.#holdersByWatcher.get(watcher)?.count ?? 0
   }
 
+  /** Like {@link watchCountOf}, but a watch counts once for each of its counted modes. */
+  modeCountOf(watcher: W): number {
+    const holder = this.#holdersByWatcher.get(watcher)
+    return holder === undefined ? 0 : holder.count + holder.surplus
+  }
+
   /** The watcher's paths with their modes. The table may change meanwhile: a watch that stays in it appears exactly once. */
   *watchesOf(watcher: W): IterableIterator<readonly [path: Uint8Array, modes: number]> {
     const holder = this.#holdersByWatcher.get(watcher)
@@ -317,7 +331,10 @@ export class PathWatches<W> {
   #setModes(watch: number, modes: number): void {
     const state = this.#records.get(watch, WatchField.state)
     this.#records.set(watch, WatchField.state, (state & ~WatchMode.any) | modes)
-    if (((state ^ modes) & WatchMode.recursive) === 0) return
+    const before = state & WatchMode.any
+    if ((before | modes) <= WatchMode.standard) return
+    this.#holderOf(watch).surplus += this.#surplusOf(modes) - this.#surplusOf(before)
+    if (((before ^ modes) & WatchMode.recursive) === 0) return
     const change = (modes & WatchMode.recursive) === 0 ? -1 : 1
     const path = this.#pathOf(watch)
     const count = this.#paths.get(path, PathField.recursiveCount)
@@ -325,9 +342,14 @@ export class PathWatches<W> {
     this.#recursiveCount += change
   }
 
+  #surplusOf(modes: number): number {
+    const counted = modes & this.#countedModes
+    return modes === 0 ? 0 : (counted & 1) + ((counted >> 1) & 1) + (counted >> 2) - 1
+  }
+
   #newHolder(watcher: W): Holder<W> {
     const id = this.#freeIds.pop() ?? this.#holdersById.length
-    const holder = { id, watcher, first: absent, count: 0, cursors: undefined }
+    const holder = { id, watcher, first: absent, count: 0, surplus: 0, cursors: undefined }
     this.#holdersById[id] = holder
     this.#holdersByWatcher.set(watcher, holder)
     return holder

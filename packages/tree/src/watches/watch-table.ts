@@ -48,7 +48,7 @@ export class WatchTable {
   /** Is notified of every event before the watchers are, whether or not the path is watched. */
   observer: Watcher | undefined
   readonly #data = new PathWatches<Watcher>()
-  readonly #children = new PathWatches<Watcher>()
+  readonly #children = new PathWatches<Watcher>(WatchMode.standard)
 
   /** Returns whether the watch is new. */
   add(kind: WatchKind, bytes: Uint8Array, start: number, end: number, watcher: Watcher): boolean {
@@ -171,6 +171,11 @@ export class WatchTable {
   /** The watcher's share of {@link watchCount}, in which a persistent watch counts twice. */
   watchCountOf(watcher: Watcher): number {
     return this.#data.watchCountOf(watcher) + this.#children.watchCountOf(watcher)
+  }
+
+  /** The length of {@link watchesOf}, in constant time. */
+  listedCountOf(watcher: Watcher): number {
+    return this.#data.modeCountOf(watcher) + this.#children.modeCountOf(watcher)
   }
 
   *watchesOf(watcher: Watcher): IterableIterator<readonly [path: Uint8Array, kind: WatchKind]> {

@@ -406,6 +406,8 @@ describe('WatchTable against a model', () => {
             keys.length,
           ])
           assert.equal(f.table.watchCount, model.data.size + model.children.size)
+          for (const one of f.watchers)
+            assert.equal(f.table.listedCountOf(one), [...f.table.watchesOf(one)].length)
         }
         for (const each of f.watchers) f.table.removeAllOf(each)
         assert.deepEqual([...f.wchs(), f.table.watchCount], [0, 0, 0, 0])

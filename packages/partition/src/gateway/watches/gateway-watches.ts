@@ -60,6 +60,17 @@ export class GatewayWatches implements WatchesView {
     return this.#shared?.table.sweep() === true
   }
 
+  /** The length of {@link entries}. */
+  get entryCount(): number {
+    return this.#sum(({ lanes }) =>
+      lanes.reduce(
+        (sum, { group, watches }) =>
+          sum + watches.entryCount({ isInUnitsOnly: group !== rootGroup }),
+        0,
+      ),
+    )
+  }
+
   /** The watches of every kind. */
   *entries(): ReturnType<LaneWatches['entries']> {
     for (const { lanes } of this.#connections)

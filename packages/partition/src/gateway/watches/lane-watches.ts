@@ -79,6 +79,7 @@ export class UnitWatcher implements Watcher {
   longPathLength = 0
   dataCount = 0
   childCount = 0
+  listedCount = 0
 
   constructor(connection: LaneWatchParts['connection']) {
     this.connection = connection
@@ -94,6 +95,7 @@ export class LaneWatches {
   #longPathLength = 0
   #dataCount = 0
   #childCount = 0
+  #listedCount = 0
 
   constructor(parts: LaneWatchParts) {
     this.#parts = parts
@@ -152,6 +154,12 @@ export class LaneWatches {
       for (const [path, kind] of this.#parts.table.watchesOf(watcher))
         yield [this.#text(path), kind]
     }
+  }
+
+  /** The length of {@link entries}, in constant time. */
+  entryCount({ isInUnitsOnly }: { readonly isInUnitsOnly: boolean }): number {
+    const outside = isInUnitsOnly ? this.#watchersByUnit.get(undefined) : undefined
+    return this.#listedCount - (outside?.listedCount ?? 0)
   }
 
   *dataPaths({ isInUnitsOnly }: { readonly isInUnitsOnly: boolean }): Iterable<string> {
@@ -235,6 +243,9 @@ export class LaneWatches {
     const { table } = this.#parts
     const dataCount = table.dataCountOf(watcher)
     const childCount = table.watchCountOf(watcher) - dataCount
+    const listedCount = table.listedCountOf(watcher)
+    this.#listedCount += listedCount - watcher.listedCount
+    watcher.listedCount = listedCount
     this.#dataCount += dataCount - watcher.dataCount
     this.#childCount += childCount - watcher.childCount
     this.#longPathLength += addedLength

@@ -152,8 +152,6 @@ const outagePauseMsMax = 1_000
 const laterTypes: ReadonlySet<string> = new Set(['ended-sessions', 'end-reports'])
 const periodsMax = 2_048
 const sessionsMax = 2_048
-/** The most watches that are counted one by one. */
-const countedWatchesMax = 1_000
 
 export class MemberReports {
   /** What this member answers to the others, and to its own admin server. */
@@ -337,10 +335,8 @@ export class MemberReports {
         disconnected.push(sessionOf(id, records.lastConnectionOf(id)!, 0))
         continue
       }
-      const held = gateway?.watchesOf(id)
-      const watchCount = held
-        ? watchCountOf(held.totalCount, held.entries())
-        : watchCountOf(tree.watches.watchCountOf(connection), tree.watches.watchesOf(connection))
+      const watchCount =
+        gateway?.watchesOf(id)?.entryCount ?? tree.watches.listedCountOf(connection)
       sessions.push(sessionOf(id, lastConnectionOf(connection, undefined), watchCount))
     }
     return {
@@ -401,9 +397,4 @@ function sessionOf(id: SessionId, last: LastConnection, watchCount: number): Con
   const { timeoutMs, isLocal, lastContactMs } = last
   const silentMs = monotonicMs() - lastContactMs
   return { id: String(id), ...clientOf(last), timeoutMs, isLocal, silentMs, watchCount }
-}
-
-/** @param entryCount counts a persistent watch twice */
-function watchCountOf(entryCount: number, watches: Iterable<unknown>): number {
-  return entryCount > countedWatchesMax ? entryCount : [...watches].length
 }
