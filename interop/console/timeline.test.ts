@@ -123,6 +123,15 @@ describe('three servers that have joined', () => {
     await screenshot(page, 'timeline-restarted')
   })
 
+  test('a server that is down when all others restart is an outage at once', async () => {
+    const [first, second] = cluster.members
+    await Promise.all(cluster.members.map((member) => member.kill()))
+    await Promise.all([first!.start(), second!.start()])
+    await first!.awaitServing()
+    const page = await open(first!, 'timeline')
+    await events(page, /Outage.*Server 3 \S+ is unreachable/).waitFor()
+  })
+
   /** The page of the servers shows at least the time since the third one began to serve. */
   async function assertUptime(page: Page): Promise<void> {
     const uptimeMsMin = performance.now() - thirdStartedAtMs

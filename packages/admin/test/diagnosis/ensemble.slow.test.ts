@@ -89,6 +89,29 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     assert.deepEqual([roles.at(-1)?.role, elections], ['standalone', []])
   })
 
+  it('shows an outage at once for a member that is down when the others restart', async () => {
+    const autopilot = { ...settings, 'quorate.autopilot': 'true' }
+    await using ensemble = await startEnsemble(3, { admin: true, settings: autopilot })
+    const zk = await ensemble.client()
+    await eventually({ what: 'the records of all members', timeoutMs: 30_000 }, async () => {
+      const registry = await zk.get('/zookeeper/cluster/registry').catch(() => '')
+      return registry.match(/"hasAgent":true/g)?.length === 3 || undefined
+    })
+    await zk.close()
+    const [lost, ...others] = ensemble.members
+    for (const member of ensemble.members) await member.kill()
+    await Promise.all(others.map((member) => member.restart()))
+    await ensemble.leader()
+    for (const member of others) {
+      const isAbsent = ({ serverId, role, to }: Timeline['roles'][number]): boolean =>
+        serverId === lost.id && role === 'unreachable' && to === null
+      const { roles } = await fetchUntil(member, '/v1/timeline', timelineSchema, (timeline) =>
+        timeline.roles.some(isAbsent),
+      )
+      assert.equal(roles.find(isAbsent)!.isBeforeStart, undefined)
+    }
+  })
+
   it('shows on every member that weights make one voter a quorum', async () => {
     const weighted = { ...settings, 'group.1': '1:2:3', 'weight.1': 10 }
     await using ensemble = await startEnsemble(3, { admin: true, settings: weighted })

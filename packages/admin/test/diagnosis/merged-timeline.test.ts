@@ -168,15 +168,27 @@ describe('merged roles', () => {
 describe('an unreachable member', () => {
   const absent = period(3, 'unreachable', 9_000)
   const ran = period(3, 'follower', 0, 5_000)
+  const unknown = { hasRunBefore: () => false }
 
   it('has not failed if it has never been seen, for five minutes', () => {
-    assert.ok(isBeforeStart(absent, { periods: [absent], changes: [], nowMs }))
-    assert.ok(!isBeforeStart(absent, { periods: [absent], changes: [], nowMs: 400_000 }))
+    assert.ok(isBeforeStart(absent, { ...unknown, periods: [absent], changes: [], nowMs }))
+    assert.ok(
+      !isBeforeStart(absent, { ...unknown, periods: [absent], changes: [], nowMs: 400_000 }),
+    )
   })
 
   it('has failed if it has run, unless it was added again since', () => {
     const added = { atMs: 9_010, version: 7, added: [3], removed: [], changed: [], previous: [] }
-    assert.ok(!isBeforeStart(absent, { periods: [ran, absent], changes: [], nowMs }))
-    assert.ok(isBeforeStart(absent, { periods: [ran, absent], changes: [added], nowMs }))
+    assert.ok(!isBeforeStart(absent, { ...unknown, periods: [ran, absent], changes: [], nowMs }))
+    assert.ok(
+      isBeforeStart(absent, { ...unknown, periods: [ran, absent], changes: [added], nowMs }),
+    )
+  })
+
+  it('has failed if stored data shows that it has run, unless it has just been added', () => {
+    const added = { atMs: 9_010, version: 7, added: [3], removed: [], changed: [], previous: [] }
+    const account = { periods: [absent], nowMs, hasRunBefore: () => true }
+    assert.ok(!isBeforeStart(absent, { ...account, changes: [] }))
+    assert.ok(isBeforeStart(absent, { ...account, changes: [added] }))
   })
 })

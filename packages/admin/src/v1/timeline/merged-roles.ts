@@ -31,15 +31,22 @@ export function mergedRoles(records: readonly MemberRecord[], nowMs: number): Ro
   return overlay([...outages, ...records.flatMap(ownPeriodsOf), ...seen], nowMs)
 }
 
-/** Whether the member was unreachable only because it had not started since the records began, or since it was added. */
-export function isBeforeStart(
-  { serverId, role, fromMs, toMs }: RolePeriod,
-  account: { periods: readonly RolePeriod[]; changes: readonly MembershipEvent[]; nowMs: number },
-): boolean {
+interface Account {
+  readonly periods: readonly RolePeriod[]
+  readonly changes: readonly MembershipEvent[]
+  readonly nowMs: number
+  /** Whether stored data shows that the member had run before this period. */
+  readonly hasRunBefore: (period: RolePeriod) => boolean
+}
+
+/** Whether the member was unreachable only because it had never started, or not since it was added. */
+export function isBeforeStart(period: RolePeriod, account: Account): boolean {
+  const { serverId, role, fromMs, toMs } = period
   if (role !== 'unreachable' || (toMs ?? account.nowMs) - fromMs > startMsMax) return false
   const addition = account.changes.findLast(
     ({ added, atMs }) => added.includes(serverId) && atMs <= fromMs + additionErrorMs,
   )
+  if (addition === undefined && account.hasRunBefore(period)) return false
   return !account.periods.some(
     (it) =>
       it.serverId === serverId &&

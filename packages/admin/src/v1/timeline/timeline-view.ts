@@ -1,5 +1,6 @@
 /** The members' records of roles and events, in the form of the API. */
 import { formatZxid } from '@quorate/protocol/txn/zxid'
+import { earlierRunsIn } from '@quorate/server/features/diagnosis/earlier-runs'
 import type { ServerDiagnosis } from '@quorate/server/features/diagnosis/server-diagnosis'
 import {
   addressesOf,
@@ -20,6 +21,7 @@ export function timelineView(
   const nowMs = Math.floor(performance.now())
   const periods = mergedRoles(records, nowMs)
   const changes = mergedMembershipChanges(records)
+  const account = { periods, changes, nowMs, hasRunBefore: earlierRunsIn(diagnosis.replica.tree) }
   const unseen = [...(membership?.memberById.keys() ?? [])]
     .filter((id) => !periods.some((period) => period.serverId === id))
     .map((id) => ({ serverId: id, role: 'unknown' as const, fromMs: startedAtMs, toMs: undefined }))
@@ -34,7 +36,7 @@ export function timelineView(
         role: period.role,
         from: wallTimeOf(period.fromMs),
         to: period.toMs === undefined ? null : wallTimeOf(period.toMs),
-        ...(isBeforeStart(period, { periods, changes, nowMs }) && { isBeforeStart: true }),
+        ...(isBeforeStart(period, account) && { isBeforeStart: true }),
       })),
     elections: mergedElections(records).map((it) => ({
       ...electionView(it),
