@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { after, describe, it, type TestContext } from 'node:test'
+import { after, before, describe, it, type TestContext } from 'node:test'
 import { Perms } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
+import type { TestServer } from '@quorate/testkit'
 import type { DeletedNodes, TreeNode, WrittenNode } from '../../../src/v1/contract/nodes.ts'
 import { startAdminServer } from '../../admin-fixture.ts'
 import { alice, aliceOnly, text, TreeClient } from './tree-client.ts'
@@ -9,12 +10,17 @@ import { alice, aliceOnly, text, TreeClient } from './tree-client.ts'
 const partitions = { 'quorate.partitions': '/t/*', 'quorate.partitions.groups': 1 }
 
 for (const [name, settings] of Object.entries({ plain: {}, partitioned: partitions }))
-  describe(`a write with a czxid on a ${name} server`, async () => {
-    const server = await startAdminServer({ ...settings, 'jute.maxbuffer': 200_000 })
+  describe(`a write with a czxid on a ${name} server`, () => {
+    let server: TestServer
+    let zk: Awaited<ReturnType<TestServer['client']>>
+    let api: TreeClient
+    before(async () => {
+      server = await startAdminServer({ ...settings, 'jute.maxbuffer': 200_000 })
+      zk = await server.client()
+      await zk.addAuth('digest', alice)
+      api = new TreeClient(server)
+    })
     after(() => server[Symbol.asyncDispose]())
-    const zk = await server.client()
-    await zk.addAuth('digest', alice)
-    const api = new TreeClient(server)
 
     /** @returns the query that names the new node */
     async function plant(path: string, ...children: string[]) {
