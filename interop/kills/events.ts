@@ -98,7 +98,7 @@ export type WorkerEvent =
       readonly share: string
       readonly session: string
       readonly items: readonly string[]
-      readonly tokens: readonly Zxid[]
+      readonly tokens: readonly number[]
       readonly zxid: number
     }
   /** The lease on the share was still valid at that time. */

@@ -64,7 +64,7 @@ for (const [mode, settings] of Object.entries({
   })
 
 test('the undo of a node whose TTL has ended says that the servers deleted it', async () => {
-  const settings = { 'znode.container.checkIntervalMs': 20, extendedTypesEnabled: true }
+  const settings = { 'znode.container.checkIntervalMs': 20, extendedTypesEnabled: 'true' }
   await using server = await startAdminServer(settings)
   const zk = await server.client()
   const path = await zk.create('/lease', 'value', { ttl: 1 })

@@ -56,7 +56,7 @@ describe('a failed firing', () => {
     const first = oncePerFiring(zk, path)
     await first.claim(1)
     const client = bytesClient(zk)
-    const set = client.set.bind(client)
+    const set = client.set.bind(client)<string, 'bytes'>
     context.mock.method(client, 'set', async (...args: Parameters<typeof set>) => {
       await set(...args)
       assert.equal(await oncePerFiring(other, path, { retries: 1 }).claim(1), true)

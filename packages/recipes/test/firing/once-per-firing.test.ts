@@ -60,7 +60,7 @@ describe('a firing', () => {
 
   it('runs if the reply to its claim is lost and the server cannot tell the outcome', async (context) => {
     const client = bytesClient(zk)
-    const set = client.set.bind(client)
+    const set = client.set.bind(client)<string, 'bytes'>
     context.mock.method(client, 'set', async (...args: Parameters<typeof set>) => {
       const stat = await set(...args)
       if (!args[0].endsWith('/firings')) return stat

@@ -107,7 +107,7 @@ describe('a claim by period', () => {
   it('counts from its write if the process was paused after it read the clock', async (context) => {
     await runsAt([0])
     const client = bytesClient(zk)
-    const set = client.set.bind(client)
+    const set = client.set.bind(client)<string, 'bytes'>
     context.mock.method(client, 'set', (...args: Parameters<typeof set>) => {
       if (args[0].endsWith('/firings')) setClock(startMs + 72 * hourMs)
       return set(...args)
@@ -119,7 +119,7 @@ describe('a claim by period', () => {
 
   it('wins once although its reply is lost', async (context) => {
     const client = bytesClient(zk)
-    const set = client.set.bind(client)
+    const set = client.set.bind(client)<string, 'bytes'>
     const lostPaths = new Set<string>()
     context.mock.method(client, 'set', async (...args: Parameters<typeof set>) => {
       const stat = await set(...args)
