@@ -1,6 +1,6 @@
 /** A partitioned ensemble of real processes is restored to a point in time. */
 import assert from 'node:assert/strict'
-import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, globSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
@@ -10,6 +10,7 @@ import { Ensemble, startAll } from '../../../../harness/ensemble.ts'
 import { freePort } from '../../../../harness/ports.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { eventually, until } from '../../../../harness/wait.ts'
+import { loadBackup } from '../../../data-tools/src/restore/load-source.ts'
 import { run as backupCommand } from '../../src/backup/backup-command.ts'
 import { run as convertCommand } from '../../src/convert/convert-command.ts'
 import { run as partitionsCommand } from '../../src/partitions/partitions-command.ts'
@@ -33,8 +34,14 @@ function succeeded({ code, notices, output }: ToolRun): string {
   return output
 }
 
-function zxidIn(output: string): string {
-  return /zxid (0x\w+)\.$/.exec(output.trim())![1]
+/**
+ * The digest covers every node's path, value and Stat. The restored zxid cannot be compared instead: it also depends on the last
+ * transaction that was replayed, and a restore does not replay those that a group's checkpoint already has.
+ */
+async function digestIn(output: string): Promise<unknown> {
+  const [snapshot] = globSync(join(output, 'server-1/version-2/snapshot.*'))
+  const { high, low } = (await loadBackup(snapshot, undefined)).tree.digest
+  return { high, low }
 }
 
 async function contentsOf(zk: ZooKeeper): Promise<unknown[]> {
@@ -94,19 +101,21 @@ test('a mistake after a conversion and a move is undone', { timeout: 180_000 }, 
     cpSync(dataDirectory, file(`copies/${id}`), { recursive: true })
     return file(`copies/${id}`)
   })
-  const restore = (start: string, logs: string, ...flags: string[]): Promise<ToolRun> => {
+  const restore = (start: string, logs: string, output?: string): Promise<ToolRun> => {
     const limit = ['--logs', logs, '--to-time', new Date(point + 50).toISOString()]
-    return runTool(restoreCommand, [start, ...configs, '--replace', ...limit, ...flags])
+    const target = output ? [configs[0], '--output', output] : [...configs, '--replace']
+    return runTool(restoreCommand, [start, ...target, ...limit])
   }
   const refused = await restore(file('backup'), copies[0])
   assert.match(refused.notices.join(), /The logs of group [12] are missing/)
-  const planned = zxidIn(succeeded(await restore(file('backup'), file('copies'), '--dry-run')))
-  // Without its oldest log, group 1 needs its checkpoint or the backup. The restored zxid includes the tree's digest.
+  succeeded(await restore(file('backup'), file('copies'), file('from-backup')))
+  // Without its oldest log, group 1 needs its checkpoint or the backup.
   const host = copies.find((copy) => existsSync(join(copy, 'groups/1')))!
   const folder = join(host, 'groups/1/version-2')
   const logs = readdirSync(folder).filter((name) => name.startsWith('log.'))
   rmSync(join(folder, logs.toSorted()[0]))
-  assert.equal(zxidIn(succeeded(await restore(copies[0], file('copies'), '--dry-run'))), planned)
+  succeeded(await restore(copies[0], file('copies'), file('from-directory')))
+  assert.deepEqual(await digestIn(file('from-directory')), await digestIn(file('from-backup')))
   succeeded(await restore(file('backup'), file('copies')))
 
   await startAll(members)
