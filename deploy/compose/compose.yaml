@@ -19,7 +19,6 @@ x-server: &server
 x-settings: &settings
   ZOO_SERVERS: server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181
   ZOO_4LW_COMMANDS_WHITELIST: srvr,mntr,ruok,conf
-  ZOO_AUTOPURGE_PURGEINTERVAL: 1
   # The first server generates the password of the user `admin`, on a volume that all three share.
   ZOO_ADMIN_PASSWORD_FILE: /conf/admin-password
 

@@ -59,6 +59,7 @@ generate_config() {
     servers=("$(print_setting clientPort 2181)")
     [[ ${ZOO_STANDALONE_ENABLED:-true} == true && ${ZOO_CFG_EXTRA:-} != *standaloneEnabled=* ]] || servers=('server.1=localhost:2888:3888;2181')
   fi
+  keep_unpurged_files
   ensure_writable "${generated%/*}"
   chmod 700 "${generated%/*}" 2>/dev/null || true
   if ((${#jaas[@]} > 0)); then

@@ -80,6 +80,31 @@ check_log_volume() {
     fail 3 IMAGE_LOG_MISSING "The volume with the transaction log of $data_dir is not mounted at $data_log_dir. Mount it; it may be an anonymous volume of the old container. To start from a snapshot alone, create version-2 in an empty volume there."
 }
 
+# Up to release 0.9.0, the image turned purging off, and the server did not record which files were ZooKeeper's. Before the first purge
+# by default, all files are therefore linked into `inherited`, where the server keeps ZooKeeper's. A change to RocksDB has left none of those.
+keep_unpurged_files() {
+  local key=autopurge.purgeInterval data logs
+  [[ $(value_in "$generated" $key) == 0 && -z ${setting[$key]} && -n $(print_setting $key 0) ]] || return 0
+  data=$(value_in "$generated" dataDir) logs=$(value_in "$generated" dataLogDir)
+  ! compgen -G "$data/store/tree.*" >/dev/null || return 0
+  link_inherited "$data" snapshot && link_inherited "${logs:-$data}" log && return
+  setting[$key]=0
+  report IMAGE_PURGE_OFF "Purging stays off, because the old snapshots and logs cannot be linked into the folder inherited. To purge them too, set ${variable[$key]}=1."
+}
+
+# Arguments: dataDir or dataLogDir, and the kind of file. The guard file of a partitioned server is not a log.
+link_inherited() {
+  local - path paths=()
+  set +f
+  for path in "$1/version-2/$2".[0-9a-f]*; do
+    [[ ! -e $path || -e $1/inherited/${path##*/} || $path == *.tmp || $path == */log.1fffffffffffff ]] || paths+=("$path")
+  done
+  ((${#paths[@]} > 0)) || return 0
+  # The files hold every value, so no more users may read them than before.
+  [[ -d $1/inherited ]] || mkdir -m "$(printf %o $((8#$(stat -Lc %a "$1/version-2") & 8#750)))" "$1/inherited" || return 1
+  ln "${paths[@]}" "$1/inherited" 2>/dev/null && sync "$1/inherited" "$1"
+}
+
 # The arguments are options of `quorate server`.
 check_volumes() {
   local data logs place path places=(/data /datalog "${data_dir_of[@]}" /var/lib/zookeeper/log)
