@@ -45,6 +45,7 @@ const rows = {
   damagedLog:       ['log',  'version-2',     'server', 'rule',     'damaged.REPAIR.log.*'],
   damagedSnapshot:  ['data', 'version-2',     'server', 'rule',     'damaged.REPAIR.snapshot.*'],
   damagedStore:     ['data', 'store',         'server', 'rule',     'damaged.REPAIR'],
+  unmarkedStore:    ['data', 'store',         'server', 'rule',     'unmarked.[0-9]+'],
   undoLog:          ['log',  'undo-1',        'ledger', 'rule',     'log.ZXID(-LAST)?'],
   undoSnapshot:     ['data', 'undo-1',        'ledger', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
   undoCheckpoint:   ['data', 'undo-1',        'ledger', 'rule',     'checkpoint.ZXID'],

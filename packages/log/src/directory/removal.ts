@@ -259,9 +259,9 @@ function retainCountOf({ snapRetainCount }: Retention): number {
   return Math.max(snapRetainCount, snapshotRetainCountMin)
 }
 
-/** The files that no recovery reads: the export, and then those of the earliest repair. */
+/** The files that no recovery reads: the export, stores without markers, and then the files of the earliest repair. */
 function leftovers(files: Inventory, { nowMs }: Situation): Inventory {
-  return ofKind(files, 'export', 'damagedLog', 'damagedSnapshot', 'damagedStore')
+  return ofKind(files, 'export', 'damagedLog', 'damagedSnapshot', 'damagedStore', 'unmarkedStore')
     .filter((it) => it.kind !== 'export' || Math.abs(nowMs - it.writtenAtMs) >= exportGraceMs)
     .toSorted((a, b) => a.repair - b.repair)
 }

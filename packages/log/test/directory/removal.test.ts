@@ -118,6 +118,8 @@ const rows: [what: string, situation: Partial<Situation>, expected: string, file
   ['an export that is being written stays', { activity: 'saving' }, '', 'export/snapshot.1.tmp'],
   ['replaced and abandoned exports go', {}, 'snapshot.1, snapshot.3.tmp', 'export/snapshot.1 export/snapshot.2 export/snapshot.3.tmp'],
   ['only the store of the last repair stays', {}, 'damaged.1', 'store/damaged.1 store/damaged.2'],
+  ['a store that has lost its markers outlasts purges and repairs', { isPurgeDue: true }, '', 'store/unmarked.1 store/damaged.1'],
+  ['a store that has lost its markers goes in a shortage', short(), 'unmarked.1', 'store/unmarked.1'],
   ['all replaced stores stay during a dispute', { data: 'disputed' }, '', 'store/damaged.1 store/damaged.2'],
   ['logs for an undo that exceed their limit go with the oldest base', { undoExcess: 'logs' }, 'snapshot.0, snapshot.1', 'undo-1/snapshot.0 undo-1/snapshot.1'],
   ['an older export goes', short(), 'snapshot.1', 'export/snapshot.1'],

@@ -137,7 +137,7 @@ export class DataDirectory {
   *#remove(file: StoredFile, { moved = [] }: Removal): Task<void> {
     const { disk, config } = this.#port
     const { kind, name, path } = file
-    if (isCheckpoint(file) || kind === 'damagedStore' || kind === 'trash') {
+    if (isCheckpoint(file) || ['damagedStore', 'unmarkedStore', 'trash'].includes(kind)) {
       yield* called((done) => this.#port.removeFolder(file, done))
       return
     }

@@ -23,6 +23,7 @@ import type { Disk } from '@quorate/log/disk/disk'
 import { LogError } from '@quorate/log/log-error'
 import { readDurableMark } from '@quorate/log/damage/durable-mark'
 import { repairNoteName } from '@quorate/log/damage/repair-note'
+import { currentStoreOf, folderOf } from '@quorate/log/directory/file-kinds'
 import { isLogFolderLost } from '@quorate/log/directory/log-continuity'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
@@ -195,13 +196,18 @@ function signOfMissingLog(found: Findings): string | undefined {
 }
 
 function dataMissing(found: Findings): LogLine | undefined {
-  const { dataDir, dataLogDir, marker, newestLogZxid } = found
+  const { disk, dataDir, dataLogDir, marker, newestLogZxid } = found
   if (newestLogZxid !== undefined || marker?.newestLogZxid === undefined) return undefined
   const directory = versionDirectory(dataDir)
+  const stores = folderOf('unmarkedStore', dataDir)
+  const hasStore = currentStoreOf(namesIn(disk, stores)) !== undefined
+  const kept = hasStore
+    ? ` Its RocksDB store is kept as ${stores}/unmarked.N while there is space.`
+    : ''
   return {
     level: 'warn',
     code: 'DATA_FILES_MISSING',
-    message: `${directory} has no snapshot and there is no transaction log, but this server has had data before. The server starts with an empty database; an ensemble member then copies the leader's data. Unless you removed the files on purpose, stop the server and check dataDir, dataLogDir and their volumes.`,
+    message: `${directory} has no snapshot and there is no transaction log, but this server has had data before. The server starts with an empty database; an ensemble member then copies the leader's data.${kept} Unless you removed the files on purpose, stop the server and check dataDir, dataLogDir and their volumes.`,
     fields: { dataDir, dataLogDir },
   }
 }

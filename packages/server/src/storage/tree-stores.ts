@@ -1,9 +1,10 @@
 /** Decides from the configuration and the data directory whether a server needs a key-value store, and with which budget. */
 import type { ServerConfig } from '@quorate/config/server-config'
-import { versionDirectory } from '@quorate/log/disk/data-directories'
+import { listSnapshots, versionDirectory } from '@quorate/log/disk/data-directories'
 import type { Disk } from '@quorate/log/disk/disk'
 import { isStoredDirectory } from '@quorate/log/recovery/checkpoint-marker'
 import { readRepairNote } from '@quorate/log/damage/repair-note'
+import { pendingReceivedState } from '@quorate/log/transfer/received-state'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import type { StoreOptions } from '@quorate/replica/persistence/stored/store-options'
 import type { StoreDirectory } from '@quorate/tree/stored/ports/store-directory'
@@ -80,6 +81,7 @@ export function treeStoresOf(
       superseded,
       openFilesMax: descriptorSharesOf(config).storeFilesMax,
       repairNumber: () => readRepairNote(disk, versionDirectory(dataDir))?.number,
+      isUnmarked: lacksSnapshots(disk, dataDir),
     })
   const migratesToMemory = !isStoredMode(config)
   if (!migratesToMemory || hasMarkers(disk, config.dataDir)) files.checkAvailable()
@@ -91,6 +93,13 @@ export function treeStoresOf(
 /** For `quorate server --check`. @throws ServerError STORAGE_UNAVAILABLE */
 export function checkStorage(disk: Disk, config: ServerConfig): void {
   treeStoresOf(config, {}, disk)
+}
+
+/** An interrupted installation of a leader's state may have removed the snapshot files on purpose. */
+function lacksSnapshots(disk: Disk, dataDir: string): boolean {
+  const directory = versionDirectory(dataDir)
+  const findFile = () => listSnapshots(disk, directory)[0] ?? pendingReceivedState(disk, directory)
+  return ifReadable(findFile) === undefined
 }
 
 function hasMarkers(disk: Disk, dataDir: string): boolean {

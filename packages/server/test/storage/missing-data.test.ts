@@ -6,12 +6,14 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, it, type TestContext } from 'node:test'
 import * as fc from 'fast-check'
+import { ZooKeeper } from '@quorate/client'
 import { resolveConfig } from '@quorate/config/server-config'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { readLogMarker } from '../../src/storage/log-marker.ts'
@@ -237,6 +239,36 @@ describe('a standalone server', () => {
     assert.deepEqual(await run({ dataDir }), ['DATA_FILES_MISSING'])
     assert.deepEqual(await run({ dataDir }), [])
   })
+
+  for (const mode of ['rocksdb', 'memory'])
+    it(`keeps a store that it finds beside an empty version-2, in ${mode} mode`, async () => {
+      const stored = { dataDir, 'quorate.storage': 'rocksdb' }
+      const store = (name = ''): string => join(dataDir, 'store', name)
+      const kept = (): string[] =>
+        readdirSync(store()).filter((name) => name.startsWith('unmarked.'))
+      await run(stored, (port) => write(port, 12))
+      await run({ dataDir })
+      await run(stored)
+      // A conversion in either direction, and a first start, keep nothing.
+      assert.deepEqual(kept(), [])
+      renameSync(join(dataDir, 'version-2'), join(root, `moved-${mode}`))
+      await run({ dataDir, 'quorate.storage': mode }, async (_, log) => {
+        const { message } = log.lines.find(({ code }) => code === 'DATA_FILES_MISSING')!
+        assert.match(message, /store is kept as .*unmarked/)
+      })
+      await run({ dataDir, 'quorate.storage': mode })
+      assert.deepEqual(kept(), ['unmarked.1'])
+
+      rmSync(join(dataDir, 'version-2'), { recursive: true })
+      renameSync(join(root, `moved-${mode}`), join(dataDir, 'version-2'))
+      for (const name of readdirSync(store()))
+        if (name.startsWith('tree.')) rmSync(store(name), { recursive: true })
+      renameSync(store('unmarked.1'), store('tree.1'))
+      await run(stored, async (port) => {
+        await using zk = new ZooKeeper(`127.0.0.1:${port}`)
+        assert.ok(await zk.exists('/n11'))
+      })
+    })
 
   it('keeps a relative dataDir when the working directory changes', async (context) => {
     const before = process.cwd()

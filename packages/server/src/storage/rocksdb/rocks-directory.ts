@@ -26,6 +26,8 @@ export interface RocksDirectoryOptions {
   readonly isReadOnly?: boolean | undefined
   /** The number of the repair in progress, if any. A store that a repair replaces is kept. */
   readonly repairNumber?: (() => number | undefined) | undefined
+  /** Whether the current store has lost its marker files. The first replacement then keeps it, because it may be the only copy of the data. */
+  readonly isUnmarked?: boolean | undefined
   /** Called before the removal of a checkpoint that newer ones have replaced. It may move the directory away. */
   readonly superseded?: ((path: string) => void) | undefined
 }
@@ -45,6 +47,7 @@ export class RocksDirectory implements StoreDirectory {
   readonly #checkpointViews = new Set<KeyValueView>()
   readonly #operations = new Set<Promise<void>>()
   #isTrashEmptied = false
+  #isUnmarked: boolean
 
   constructor({
     dataDir,
@@ -52,10 +55,12 @@ export class RocksDirectory implements StoreDirectory {
     openFilesMax,
     isReadOnly = false,
     repairNumber,
+    isUnmarked = false,
     superseded,
   }: RocksDirectoryOptions) {
     this.#superseded = superseded
     this.#repairNumber = repairNumber
+    this.#isUnmarked = isUnmarked
     this.#files = new StoreFiles(dataDir)
     this.#shares = memorySharesOf(budgetBytes ?? defaultBudgetBytes)
     this.#isReadOnly = isReadOnly
@@ -131,10 +136,15 @@ export class RocksDirectory implements StoreDirectory {
       'only a new, durable store replaces the current one',
     )
     this.#run(done, async () => {
+      const repair = this.#repairNumber?.()
+      const isUnused = previous !== undefined && !this.#openStoreByNumber.has(previous)
+      // This comes first, because a start after a crash removes a store that is no longer current.
+      if (this.#isUnmarked && isUnused && repair === undefined)
+        await this.#files.keepUnmarked(previous)
+      this.#isUnmarked = false
       await this.#files.markComplete(number)
       if (!created.isOpen) throw new Error('The new store is closed.')
       if (previous !== undefined) this.#openStoreByNumber.get(previous)?.close()
-      const repair = this.#repairNumber?.()
       if (previous !== undefined && repair !== undefined)
         this.#files.setAside({ store: previous, repair })
       this.#files.removeStores(this.#usedNumbers())

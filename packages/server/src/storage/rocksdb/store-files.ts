@@ -8,6 +8,7 @@
  *       tree.3/                 a store that is still being filled
  *       tree.3.new              its marker, which is durable before the directory is created
  *       damaged.1/              the store that the last repair replaced, with the number of that repair
+ *       unmarked.1/             a store that was found beside an empty version-2
  *       trash.5c1e…/            renamed in order to be removed, not yet complete, or being sent to another server
  */
 import { randomUUID } from 'node:crypto'
@@ -111,6 +112,14 @@ export class StoreFiles {
     if (existsSync(`${this.#root}/damaged.${repair}`) || !existsSync(this.#path(store))) return
     releaseDatabase(this.databasePath(store))
     renameSync(this.#path(store), `${this.#root}/damaged.${repair}`)
+  }
+
+  /** Durably keeps a closed store that has lost its marker files. */
+  async keepUnmarked(store: number): Promise<void> {
+    const [last = 0] = numbersIn(await findNames(this.#root), /^unmarked\.(\d+)$/, 10)
+    releaseDatabase(this.databasePath(store))
+    renameSync(this.#path(store), `${this.#root}/unmarked.${last + 1}`)
+    await syncDirectory(this.#root)
   }
 
   /** Removes what a crash left. No checkpoint may be in progress. */
