@@ -5,7 +5,7 @@ import { readFile } from '@quorate/log/disk/read-file'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { formatTime } from '@quorate/protocol/platform/message-parts'
 import { archiveCutOf } from './archive-cut.ts'
-import { explainGap, hasLostLogFile } from './archive-gaps.ts'
+import { checkNoHiddenGap, explainGap } from './archive-gaps.ts'
 import { checkOrigin, chooseBackup, highestZxidOf } from './backup-choice.ts'
 import { checkClocks } from './clock-steps.ts'
 import { incompleteSnapshot, loadState } from './load-state.ts'
@@ -34,13 +34,14 @@ export async function loadScheduled(
   if (toTimeMs !== undefined) await checkClocks(chosen, backups, toTimeMs, ports)
   await fetch(path, 'snapshot')
   const logs = isPartitioned || ends[0]! > zxid ? [path] : []
+  const cut = isPartitioned ? archiveCutOf(files, chosen, toTimeMs) : undefined
   const input = {
     snapshot: `${path}/${snapshotName(zxid)}`,
     logs,
     directories: logs,
     toZxid,
     toTimeMs,
-    ...(isPartitioned && archiveCutOf(files, chosen, toTimeMs)),
+    ...cut,
     completeZxids: ends,
     isPartitioned,
   }
@@ -52,12 +53,11 @@ export async function loadScheduled(
     throw incompleteSnapshot(input.snapshot, `has only ${bytes} of its ${manifest.bytes} bytes`)
   try {
     const { state, sourceZxid } = await loadState(input, ports)
+    // A replay to a zxid needs nothing after that transaction.
+    const lastZxid = state.tree.lastZxid - (toZxid === undefined ? 0 : 1)
+    checkNoHiddenGap(files, chosen, (group) => cut?.boundsByGroup.get(group)?.min ?? lastZxid)
     const doubt = checkOrigin(chosen, backups, state.tree.znodes.count <= systemNodeCount)
     if (doubt !== undefined) warn(doubt)
-    if (hasLostLogFile(files, chosen))
-      warn(
-        `A log file of ${path} is missing, so the restored state may lack writes from before the requested point. Copy the folder again, or name another backup.`,
-      )
     const { newestChangeMs } = state.summary
     if (newestChangeMs > (toTimeMs ?? Infinity))
       warn(

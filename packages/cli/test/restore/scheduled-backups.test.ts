@@ -4,10 +4,20 @@ import * as fs from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { mock, test } from 'node:test'
 import { toolDisk } from '@quorate/data-tools/files/tool-disk'
-import { snapshotName } from '@quorate/log/disk/data-directories'
+import { logName, snapshotName } from '@quorate/log/disk/data-directories'
 import type { BackupManifest } from '@quorate/log/backup/stored-backups'
+import {
+  frameStartLength,
+  logHeaderLength,
+  writeLogHeader,
+  writeRecord,
+} from '@quorate/log/txn-log/log-format'
+import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
+import { encode } from '@quorate/protocol/jute/codec'
 import { utf8Decode, utf8Encode } from '@quorate/protocol/platform/utf8'
-import { epochOf, makeZxid } from '@quorate/protocol/txn/zxid'
+import { txn } from '@quorate/protocol/txn/txn-records'
+import { epochOf, makeZxid, type SessionId } from '@quorate/protocol/txn/zxid'
 import { Bucket } from '@quorate/server/features/backup/bucket/bucket'
 import { loadBackup } from '../../../data-tools/src/restore/load-source.ts'
 import { run as backup } from '../../src/backup/backup-command.ts'
@@ -100,29 +110,58 @@ test('a missing or damaged log is refused with the range that is left', async ()
   }
 })
 
-test('a restore and a listing warn of a missing log file that only the manifest shows', async () => {
+/** A copy whose newest backup has three more log files, of one transaction each, after a leader change that follows zxid 7. */
+function withLeaderChange(): { directory: string; newest: string; logs: string } {
   const { directory, newest } = copy()
-  const noticesWith = async (count: number): Promise<string> => {
-    const manifest = { ...backupsIn(newest)[0].manifest, logFiles: { 0: { count, zxid: 7 } } }
-    fs.writeFileSync(join(newest, 'backup.json'), JSON.stringify(manifest))
-    return (await runTool(run, [directory, join(scratch, 'unused'), '--dry-run'])).notices.join()
+  const logs = join(newest, 'version-2')
+  const { manifest } = backupsIn(newest)[0]
+  const zxids = [1, 2, 3].map((counter) => makeZxid(1, counter))
+  for (const [i, zxid] of zxids.entries()) {
+    const time = manifest.untilMs + 100 * (i + 1)
+    const header = { clientId: 0n as SessionId, cxid: 0, zxid, time, type: OpCode.error }
+    const body = { type: OpCode.error, err: ErrorCode.NoNode }
+    const record = encode(txn, { header, body, digest: undefined })
+    const bytes = new Uint8Array(logHeaderLength + frameStartLength + record.length + 1)
+    writeLogHeader(bytes, 0)
+    writeRecord(bytes, logHeaderLength, record)
+    fs.writeFileSync(join(logs, logName(zxid)), bytes)
   }
-  const { length } = fs.readdirSync(join(newest, 'version-2'))
-  assert.doesNotMatch(await noticesWith(length), /is missing/)
+  const logFiles = { 0: { count: fs.readdirSync(logs).length, zxid: zxids[2] } }
+  const progress = { untilMs: manifest.untilMs + 400, ends: { 0: zxids[2] }, logFiles }
+  fs.writeFileSync(join(newest, 'backup.json'), JSON.stringify({ ...manifest, ...progress }))
+  return { directory, newest, logs }
+}
+
+test('a missing log file that ended at a leader change is refused with the range that is left', async () => {
+  const { directory, newest, logs } = withLeaderChange()
+  assert.equal(await restore(directory), '5 in 1001')
   assert.deepEqual((await runTool(backup, ['--list', directory])).notices, [])
-  assert.match(await noticesWith(length + 1), /A log file of .* is missing/)
+  fs.rmSync(join(logs, 'log.7'))
   assert.match((await runTool(backup, ['--list', directory])).notices.join(), /has lost a log file/)
+  const refusal = await restore(directory)
+  assert.match(refusal, /lack a file.* leader change after zxid 0x6.*BACKUP_LOG_GAP/)
+  assert.equal(await restore(directory, '--to-time', at('56.589')), refusal)
+  assert.equal(await restore(directory, '--to-zxid', '0x100000001'), refusal)
+  const [, end] = /can restore \S+ to (\S+Z)\./.exec(refusal)!
+  assert.equal(await restore(directory, '--to-time', end), '3 in 1001')
+  assert.equal(await restore(directory, '--to-zxid', '0x6'), '4 in 1001')
+  const snapshot = join(newest, snapshotName(backupsIn(newest)[0].manifest.zxid))
+  assert.equal(await restore(snapshot, '--logs', newest), '4 in 1001')
 })
 
-test('a restore that stops before one missing log file warns of another', async () => {
-  const { directory, newest } = copy()
-  const count = fs.readdirSync(join(newest, 'version-2')).length + 1
-  const manifest = { ...backupsIn(newest)[0].manifest, logFiles: { 0: { count, zxid: 7 } } }
-  fs.writeFileSync(join(newest, 'backup.json'), JSON.stringify(manifest))
-  fs.rmSync(join(newest, 'version-2/log.7'))
-  const [, end] = /can restore \S+ to (\S+Z)\./.exec(await restore(directory))!
-  const args = [directory, join(scratch, 'unused'), '--dry-run', '--to-time', end]
-  assert.match((await runTool(run, args)).notices.join(), /A log file of .* is missing/)
+test('a leader change is in doubt only if no visible gap explains the missing file', async () => {
+  const afterChange = ['--to-zxid', '0x100000001']
+  for (const name of ['log.100000002', 'log.100000003']) {
+    const { directory, logs } = withLeaderChange()
+    fs.rmSync(join(logs, name))
+    assert.equal(await restore(directory, ...afterChange), '5 in 1001')
+    fs.rmSync(join(logs, 'log.7'))
+    assert.match(await restore(directory, ...afterChange), /lack a file/)
+  }
+  const { directory, logs } = withLeaderChange()
+  fs.rmSync(join(logs, 'log.7'))
+  fs.truncateSync(join(logs, 'log.100000003'), 30)
+  assert.match(await restore(directory, ...afterChange), /lack a file/)
 })
 
 test('the lone manifest of a failed backup is passed over, but not one that has offered a time', async () => {

@@ -93,7 +93,7 @@ export class BackupInspector {
         return await this.#restore({ ...trial, named: chainFolderOf(meant.path) })
       return undefined
     }
-    const { state, folder, epoch, warnings } = outcome
+    const { state, folder, epoch } = outcome
     const used = all.find(({ path }) => path === folder)!
     const offers = candidates
       .map(({ manifest }) => manifest)
@@ -117,7 +117,6 @@ export class BackupInspector {
       offeredMs: Math.max(...offers.map(({ untilMs }) => untilMs)),
       calmSinceMs,
       marks,
-      warnings,
       state: used.manifest.isPartitioned ? undefined : { zxid, digest: digestOf(state.tree) },
       epoch,
       archivedEnsembles,

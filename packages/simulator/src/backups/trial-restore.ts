@@ -18,7 +18,6 @@ export interface TrialOutcome {
   readonly state: BackupState
   readonly folder: string
   readonly epoch: number
-  readonly warnings: readonly string[]
 }
 
 const newMachines = { highestEpoch: 0, hasData: false, isWholeEnsemble: true, isJoined: false }
@@ -29,12 +28,11 @@ export async function tryRestore(
   { named, toTimeMs }: TrialRequest,
 ): Promise<TrialOutcome> {
   const { disk, fetch } = mirrorOf(store)
-  const warnings: string[] = []
   const ports: RestorePorts = {
     files: { disk },
     fetch,
     say() {},
-    warn: (text) => warnings.push(text),
+    warn() {},
     scratch: undefined,
     runLoad: runAtOnce,
     runReplay: runAtOnce,
@@ -46,7 +44,7 @@ export async function tryRestore(
   const request = { backup: named, logs: [], epoch: undefined }
   const zxid = await highestZxidAround(source, request, { ...ports, targetOf: (path) => path })
   const epoch = chooseEpoch(newMachines, zxid, undefined)
-  return { state: source.state, folder: source.folder!, epoch, warnings }
+  return { state: source.state, folder: source.folder!, epoch }
 }
 
 /** As with a bucket, a file can be read only after it has been fetched. */

@@ -64,7 +64,6 @@ export interface Restored extends RestoreAttempt {
   /** If the archive has caught up after the faults: the time at which they ended. */
   readonly calmSinceMs: number | undefined
   readonly marks: ReadonlySet<string>
-  readonly warnings: readonly string[]
   /** The state before it entered the new epoch, unless it has been merged from partitions. */
   readonly state: { readonly zxid: Zxid; readonly digest: string } | undefined
   readonly epoch: number

@@ -13,7 +13,7 @@ const attempt = { ensemble: 0, command: 'restore', toTimeMs: undefined, isDamage
 
 function restored(numbers: readonly number[], changes: Partial<Restored> = {}): Restored {
   const marks = new Set(numbers.map(markOf))
-  const rest = { calmSinceMs: undefined, warnings: [], archivedEnsembles: new Set([0]) }
+  const rest = { calmSinceMs: undefined, archivedEnsembles: new Set([0]) }
   const state = { zxid: 1, digest: '' }
   return { type: 'restored', ...attempt, ...rest, offeredMs: 0, marks, state, epoch: 1, ...changes }
 }
@@ -64,9 +64,7 @@ test('a state that never existed is excused only for groups with a wrong clock',
   assert.equal(verdictOf(restored([0, 1, 3], { state: undefined }), 50), undefined)
 })
 
-test('a damaged backup may be refused or come with a warning, but is not silently wrong', () => {
-  const warnings = ['A log file of /b is missing']
-  assert.equal(verdictOf(restored([0, 1, 3], { isDamaged: true, warnings })), undefined)
+test('a damaged backup may be refused, but must not give a wrong state', () => {
   assert.match(verdictOf(restored([0, 1, 3], { isDamaged: true }))!, /never existed/)
   assert.equal(verdictOf(refused('BACKUP_LOG_GAP', { isDamaged: true })), undefined)
   assert.match(verdictOf(refused('BACKUP_LOG_GAP'))!, /is refused/)

@@ -27,7 +27,7 @@ interface EnsembleChronicle {
  *    clocks widen both limits by their error.
  * 3. With a write, it has all that were acknowledged before that one was sent. Wrong clocks excuse only the groups of a partitioned tree.
  * 4. Once the archive has caught up after the faults, the latest state has all earlier writes, whatever the clocks say.
- * 5. An offered time is refused only if a clock was wrong, or a fault has deleted a file. In that case the restore may instead warn.
+ * 5. An offered time is refused only if a clock was wrong, or a fault has deleted a file.
  * 6. The operator must name one history only if a clock was wrong, an ensemble has several, or the tree is empty.
  */
 export class RestoredStates implements Checker {
@@ -86,10 +86,9 @@ export class RestoredStates implements Checker {
   }
 
   #restored(restored: Restored): string | undefined {
-    const { marks, isDamaged, warnings } = restored
+    const { marks } = restored
     const ensemble = this.#ensembles[restored.ensemble]!
     const { inherited, writeByMark } = ensemble
-    if (isDamaged && warnings.some((text) => text.startsWith('A log file'))) return undefined
     for (const mark of inherited) if (!marks.has(mark)) return `lacks the inherited ${mark}`
     for (const mark of marks)
       if (!inherited.has(mark) && !writeByMark.has(mark)) return `has ${mark} of another ensemble`
