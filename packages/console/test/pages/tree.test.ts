@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { allChildren } from '../../src/pages/tree/child-view.ts'
 import type { AclEntry } from '@quorate/admin/v1/contract/nodes'
 import * as fc from 'fast-check'
 import { visibleText } from '../../src/format/visible-text.ts'
@@ -53,7 +54,16 @@ function branch(path: string, total: number, open: Record<string, number>): [str
   )
   return [
     path,
-    { path, revision: 0, total, pzxid: '0x1', problem: undefined, pages: new Map(), positions },
+    {
+      path,
+      view: allChildren,
+      revision: 0,
+      total,
+      pzxid: '0x1',
+      problem: undefined,
+      pages: new Map(),
+      positions,
+    },
   ]
 }
 
