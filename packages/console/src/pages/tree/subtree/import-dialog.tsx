@@ -161,6 +161,7 @@ function Report({ source, existing, report }: Plan) {
           This cannot succeed. Choose another path, or sign in as another user.
         </Notice>
         <PreviewedNodes title="Nodes that cannot be written" {...refused} />
+        <PreviewedNodes title="Existing nodes that differ" {...different} />
       </>
     )
   return (
