@@ -164,7 +164,7 @@ step('the dependent unit starts Quorate, with its settings and files', 'node', a
     ! find /{etc,var/lib,var/log,var/backups}/quorate -nouser -o -nogroup -o -xtype l | grep . &&
       quorate server --check-unit quorate`)
   for (const report of reports) assert.match(report, /jute.maxbuffer=2000000.*with no warnings/s)
-  const administer = guide('users list').replace('/etc/zookeeper', '/etc/quorate')
+  const administer = guide('users list').replace('/var/lib/zookeeper', '/var/lib/quorate')
   await machines.run(`${healthy}; ${administer}`, 'zk2')
 })
 
