@@ -156,6 +156,7 @@ async function impossible(zk: ZooKeeper): Promise<void> {
   await preview(page, 'Open', '/doomed/half')
   await dialog.getByRole('radio', { name: 'Overwrite them' }).check()
   await dialog.getByText('/doomed/half/child (you lack the permission').waitFor()
+  await dialog.getByText('Existing nodes that differ: 2').waitFor()
   await assertAccessible(page)
   await screenshot(page, 'copy-refused')
   await dialog.getByRole('radio', { name: 'Keep them' }).check()
