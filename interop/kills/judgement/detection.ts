@@ -6,7 +6,7 @@
  * 3. Every detector that stays running and connected reports a killed member as lost within a bounded time.
  */
 import type { Zxid } from '@quorate/protocol/txn/zxid'
-import { firstState } from '@quorate/simulator/history/node-states'
+import { firstState, type Span } from '@quorate/simulator/history/node-states'
 import { beatMs, paths } from '../events.ts'
 import { ConnectedPeriods } from './connected-periods.ts'
 import type { Findings, WorkerEntry, CheckInput } from './check-input.ts'
@@ -35,7 +35,7 @@ export function judgeDetection(input: CheckInput): Findings {
         )
     } else {
       losses++
-      const span = { from: aliveAt.get(key) ?? 0, untilUs: atUs }
+      const span = { from: aliveAt.get(key) ?? 0, to: event.zxid }
       if (!wasGone(input, beatPath(event.member), span))
         problems.push(`${by} calls ${event.member} gone, which was there`)
     }
@@ -60,15 +60,8 @@ function silence(
   return node === undefined ? Infinity : atUs / 1_000 + wallClockAheadMs - node.mtime
 }
 
-/** Whether the node was absent at some time between a transaction and a moment. */
-function wasGone(
-  { committed, wallClockAheadMs }: CheckInput,
-  path: string,
-  { from, untilUs }: { readonly from: Zxid; readonly untilUs: number },
-): boolean {
-  const untilMs = untilUs / 1_000 + wallClockAheadMs
-  const last = committed.chronicle.committed.findLast(({ txn }) => txn.header.time <= untilMs)
-  const span = { from, to: last?.zxid ?? 0 }
+/** Compares zxids, because a detector can learn of a deletion in less than the millisecond to which the clocks agree. */
+function wasGone({ committed }: CheckInput, path: string, span: Span): boolean {
   return firstState(committed.now.statesOf(path), span, (node) => node === undefined) !== undefined
 }
 

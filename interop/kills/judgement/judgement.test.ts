@@ -385,10 +385,10 @@ const beats: readonly Step[] = [
   ['create', `${paths.beats}/b`, '0'],
 ]
 
-function seen(status: 'alive' | 'suspected' | 'gone', atMs: number): JournalEntry {
+function seen(status: 'alive' | 'suspected' | 'gone', atMs: number, counter = 2): JournalEntry {
   return {
     atUs: atMs * 1_000,
-    event: { type: 'memberSeen', member: 'b', status, zxid: zxid(2) },
+    event: { type: 'memberSeen', member: 'b', status, zxid: zxid(counter) },
   }
 }
 
@@ -411,15 +411,24 @@ test('a member that is suspected right behind a sign of life is told', () => {
 
 test('a member that is called gone while it is there is told', () => {
   const workers = [observer([seen('alive', 2), seen('gone', 3_000)])]
-  const gone: Step = ['delete', `${paths.beats}/b`]
-  assert.match(problemsOf({ steps: beats, workers }).join('\n'), /a calls b gone, which was there/)
-  assert.deepEqual(problemsOf({ steps: [...beats, gone], workers }), [])
+  const deletedLater: readonly Step[] = [...beats, ['delete', `${paths.beats}/b`]]
+  for (const steps of [beats, deletedLater])
+    assert.match(problemsOf({ steps, workers }).join('\n'), /a calls b gone, which was there/)
+})
+
+test('a member may be called gone at once after its deletion, though the clocks differ by a fraction of a millisecond', () => {
+  const steps: readonly Step[] = [...beats, ['delete', `${paths.beats}/b`]]
+  const workers = [observer([seen('alive', 1.2), seen('gone', 1.8, 3)])]
+  assert.deepEqual(problemsOf({ steps, workers }), [])
 })
 
 test('a member whose death nobody notices in time is told', () => {
   const dead = witness('b', [], { wasKilled: true, killedAtUs: 5_000 })
   const blind = [dead, observer([seen('alive', 2), seen('alive', 20_000)])]
-  const sharp = [dead, observer([seen('alive', 2), seen('suspected', 6_000), seen('gone', 20_000)])]
+  const sharp = [
+    dead,
+    observer([seen('alive', 2), seen('suspected', 6_000), seen('gone', 20_000, 3)]),
+  ]
   const cutOff = [
     dead,
     observer([
