@@ -47,6 +47,8 @@ export class ConnectionTap {
   readonly #received = new FrameReader()
   /** A FIFO queue for each xid, because requests with reserved xids can be answered ahead of others. */
   readonly #unanswered = new Map<number, SentRequest[]>()
+  /** The writes that were open when each outcomes query was sent. A later query on another connection can be answered first. */
+  readonly #writesByQuery = new WeakMap<SentRequest, ReadonlyMap<number, SentRequest>>()
   /** The session ID in the client's connect request. */
   #asked: SessionId | undefined
   #session: SessionId | undefined
@@ -108,14 +110,15 @@ export class ConnectionTap {
   }
 
   #request(request: SentRequest): void {
-    const { host, connection, observe } = this.#parts
+    const { host, connection, observe, writes } = this.#parts
     const { xid, operation } = request
     const session = this.#session
     const others = this.#unanswered.get(xid)
     if (others === undefined) this.#unanswered.set(xid, [request])
     else others.push(request)
+    if (operation?.type === 'outcomes') this.#writesByQuery.set(request, new Map(writes))
     if (operation === undefined || session === undefined) return
-    if (isWrite(operation)) this.#parts.writes.set(xid, request)
+    if (isWrite(operation)) writes.set(xid, request)
     host.note('sends request % %', xid, new OperationText(operation))
     observe({ type: 'invoked', client: host.name, session, connection, xid, operation })
   }
@@ -197,7 +200,7 @@ export class ConnectionTap {
     const { operation } = request
     if (operation?.type !== 'outcomes') return decodeReply(request, body)
     const { writes, host } = this.#parts
-    const outcomes = decodeOutcomes(body, writes)
+    const outcomes = decodeOutcomes(body, this.#writesByQuery.get(request)!)
     for (const { xid, state } of outcomes) host.note('learns that % is %', xid, state)
     // If any outcome is still open, the client may ask about all these writes again, on this server or another.
     const hasUnknown = outcomes.some(({ state }) => state === 'unknown' || state === 'undecided')
