@@ -42,14 +42,17 @@ async function valuesOf(path: string): Promise<unknown> {
   return [await zk.get(path), await Promise.all(children)]
 }
 
+/** Without the version marker, which every export must have. */
 function filesOf(path: string): Record<string, string> {
   const directory = join(scratch, path)
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name))
-  return Object.fromEntries(
+  const { '.quorate-format': marker, ...others } = Object.fromEntries(
     files.map((file) => [file.slice(directory.length + 1), readFileSync(file, 'latin1')]),
   )
+  assert.equal(marker, 'quorate/1 directory\n')
+  return others
 }
 
 async function createAll(textByPath: Readonly<Record<string, string | null>>): Promise<void> {

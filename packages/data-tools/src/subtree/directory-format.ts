@@ -6,10 +6,13 @@
  * 2. The value of a directory's node is in its file `.value`.
  * 3. A node whose name starts with a dot, after any number of `%`, has one more `%` in front of its file's name. Other names are the same
  *    in both places, so each node name has exactly one file name.
+ * 4. An export states the version of these rules in `.quorate-format`. A directory without that file has version 1.
  */
 import { printableJson } from '@quorate/log/tools/printable-text'
 import { SubtreeError } from './subtree-error.ts'
 
+export const formatFileName = '.quorate-format'
+export const formatLine = 'quorate/1 directory'
 export const valueFileName = '.value'
 /** Marks a node without a value or children, because git keeps no empty directory. */
 export const keepFileName = '.gitkeep'

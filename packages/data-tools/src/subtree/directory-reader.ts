@@ -15,6 +15,8 @@ import { pathProblem } from '@quorate/protocol/client/path'
 import { reasonOf } from '../reporting.ts'
 import {
   DirectorySize,
+  formatFileName,
+  formatLine,
   keepFileName,
   lookAlikesAmong,
   nodeNameOf,
@@ -46,6 +48,7 @@ interface Place {
   readonly real: string
 }
 
+const ownFileNames = [valueFileName, formatFileName]
 /** The files of git, macOS and Kubernetes, which nobody expects in the tree. */
 const toolFilePattern = /^\.(git|DS_Store$|_|\.)/
 
@@ -121,6 +124,7 @@ class DirectoryReader {
       if (entry.name === stagingName)
         throw refused(file, 'it belongs to an unfinished export', 'Export to a new directory')
       if (name !== undefined) children.push([checkedName(name, file), entry])
+      else if (entry.name === formatFileName) checkFormat(this.#placeOf(directory, entry))
       else if (entry.name !== valueFileName && !toolFilePattern.test(entry.name))
         this.#options.warn?.(
           `Ignored ${printableJson(file)}, because its name starts with a dot. To apply it, name it ${printableJson(`%${entry.name}`)}.`,
@@ -157,7 +161,7 @@ class DirectoryReader {
         remedy,
       )
     // The files of a Kubernetes volume are links into a directory whose name starts with two dots.
-    if (names.some((name) => /^\.[^.]/.test(name) && name !== valueFileName))
+    if (names.some((name) => /^\.[^.]/.test(name) && !ownFileNames.includes(name)))
       throw refused(file, `it is a link to ${printableJson(route)}, which is ignored`, remedy)
     return { file, real }
   }
@@ -181,6 +185,19 @@ class DirectoryReader {
 /** Unlike `join`, this does not normalize the path, which would take as long as reading a small file. */
 function within(directory: string, name: string): string {
   return directory.endsWith(sep) ? directory + name : directory + sep + name
+}
+
+function checkFormat(place: Place): void {
+  const { file, real } = place
+  const stats = statOf(place)
+  const mayMatch = stats.isFile() && stats.size <= 2 * formatLine.length
+  // Git or an editor may have added a carriage return or a byte order mark.
+  if (mayMatch && reading(file, () => readFileSync(real, 'utf8')).trim() === formatLine) return
+  throw refused(
+    file,
+    `it does not hold the line "${formatLine}", so it is damaged or from a later release`,
+    'Restore the file, or upgrade this command',
+  )
 }
 
 function checkedName(name: string, file: string): string {

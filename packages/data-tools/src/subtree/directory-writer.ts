@@ -1,7 +1,8 @@
 /**
  * Writes a subtree as a directory of files, in the format of `directory-format.ts`.
  *
- * 1. No existing file is replaced, deleted or mixed with the export. The directory may hold only files that are not nodes, such as `.git`.
+ * 1. No existing file is replaced, deleted or mixed with the export, except an earlier export's version marker. The directory may hold only
+ *    files that are not nodes, such as `.git`.
  * 2. The files are written in a staging directory and then moved up. A failure removes them all. After a kill, the staging directory
  *    remains, and the reader refuses the directory because of it.
  * 3. Only the owner can read the files, because values may be secrets.
@@ -21,6 +22,8 @@ import { nameOf } from '@quorate/protocol/client/path-relations'
 import { reasonOf } from '../reporting.ts'
 import {
   fileNameOf,
+  formatFileName,
+  formatLine,
   keepFileName,
   lookAlikesAmong,
   nodeNameOf,
@@ -73,6 +76,7 @@ function writeStaged(directory: string, root: NodeTree): void {
   // This also excludes a second export to the same directory.
   mkdirSync(staging, directoryOptions)
   try {
+    writeFileSync(join(staging, formatFileName), `${formatLine}\n`, fileOptions)
     writeContent(staging, root)
     // A rename would replace a file that has appeared meanwhile.
     refuseAmong(

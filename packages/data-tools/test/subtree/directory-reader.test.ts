@@ -36,6 +36,11 @@ describe('readDirectory', () => {
     ])
   })
 
+  it('accepts its version marker as Windows saves it', async () => {
+    const directory = directoryWith({ '.quorate-format': '\uFEFFquorate/1 directory\r\n', a: '1' })
+    assert.deepEqual(await textsOf(directory), { '/': undefined, '/a': '1' })
+  })
+
   it('keeps the bytes of contents and names', async () => {
     const files = {
       '100% a%2Eb': Buffer.from('\uFEFFa\r\nb\r\n'),
@@ -109,6 +114,8 @@ describe('readDirectory', () => {
       { 'a/x': { link: '../b' }, 'b/y': { link: '../a' } },
       /a\/x\/y".*contains it/,
     ],
+    ['a later format', { '.quorate-format': 'quorate/2 directory\n', a: '' }, /later release/],
+    ['a later format further down', { 'a/.quorate-format': 'quorate/2 directory' }, /a\/\.quorate/],
   ]
   for (const [title, files, message] of refusals)
     it(`refuses ${title}`, () => refuses(directoryWith(files), message))
@@ -147,6 +154,8 @@ describe('readDirectory', () => {
       '..data': { link: '..2027_01_09' },
       url: { link: '..data/url' },
       '.value': { link: '..data/.value' },
+      '..2027_01_09/.quorate-format': 'quorate/1 directory\n',
+      '.quorate-format': { link: '..data/.quorate-format' },
       nested: { link: '..data/nested' },
     })
     const expected = { '/': '2', '/nested': undefined, '/nested/key': '3', '/url': '1' }

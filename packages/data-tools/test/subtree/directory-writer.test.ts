@@ -25,6 +25,7 @@ const parts = [
   '.git',
   '.gitkeep',
   '.quorate-export.partial',
+  '.quorate-format',
   'a',
   ' ',
   '%2E',
@@ -90,6 +91,7 @@ describe('writeDirectory', () => {
     ])
     assert.deepEqual(modes, [
       ['', 0o700],
+      ['.quorate-format', 0o600],
       ['a', 0o700],
       ['a/.value', 0o600],
       ['a/b', 0o600],
@@ -97,9 +99,17 @@ describe('writeDirectory', () => {
   })
 
   it('writes beside the hidden files of a checkout', () => {
-    const directory = directoryWith({ '.git/HEAD': 'head', '.gitkeep': '' })
+    const directory = directoryWith({ '.git/HEAD': 'head', '.gitkeep': '', '.quorate-format': '' })
     writeDirectory(directory, node('/', '1', node('/.git', '2')))
-    assert.deepEqual(filesIn(directory), ['%.git', '.git', '.git/HEAD', '.gitkeep', '.value'])
+    assert.deepEqual(filesIn(directory), [
+      '%.git',
+      '.git',
+      '.git/HEAD',
+      '.gitkeep',
+      '.quorate-format',
+      '.value',
+    ])
+    assert.equal(readFileSync(join(directory, '.quorate-format'), 'utf8'), 'quorate/1 directory\n')
     assert.equal(readFileSync(join(directory, '.git/HEAD'), 'utf8'), 'head')
   })
 
