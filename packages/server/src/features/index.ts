@@ -47,10 +47,10 @@ export async function assemble(
   const { features } = core
 
   const tracer = features.add(tracing)
-  features.add(await secretsFeature(core))
+  const secrets = features.add(await secretsFeature(core))
   const memory = features.add(memoryFeature(core))
   const diagnosis = features.add(diagnosisFeature(core, tracer, memory))
-  features.add(peerReleasesFeature(core))
+  features.add(peerReleasesFeature(core, secrets))
   const backups = features.add(await backupFeature(core, memory))
   const maintenance = features.add(maintenanceFeature(core, backups))
   const autopilot = features.add(await autopilotFeature(core))

@@ -147,6 +147,19 @@ test('unsigned cursors are accepted until ten minutes after the last upgrade', a
   assert.deepEqual(protections(members), ['off', 'off', 'off'])
 })
 
+test('cursors are unsigned again when a follower is rolled back within a term', async () => {
+  const members = await started()
+  const { secret, exchange } = members.member(1)
+  const states = () => [secret.cursorSigner.isSigning, secret.cursorSigner.acceptsUnsigned]
+  exchange.releaseChanged(2)
+  await members.run()
+  assert.deepEqual(states(), [true, false])
+  members.running.set(3, 'earlier')
+  exchange.releaseChanged(3)
+  await members.run(2 * unsignedCursorsMs)
+  assert.deepEqual(states(), [false, true])
+})
+
 test('a member that is merely down opens nothing', async () => {
   const members = await started()
   members.running.delete(3)

@@ -11,6 +11,8 @@ export interface PeerReleasesParts {
   readonly peerIds: () => readonly number[]
   /** Sends the question `srvr`. Never rejects. */
   readonly ask: (serverId: number) => Promise<object | NoAnswer>
+  /** The member has stated a release for the first time, or another one than before. */
+  readonly changed: (serverId: number) => void
   readonly report: (report: ReturnType<typeof peerTooOld>) => void
   readonly nowMs: () => number
 }
@@ -56,6 +58,7 @@ export class PeerReleases {
   async #check(serverId: number): Promise<void> {
     const release = releaseIn(await this.#parts.ask(serverId))
     if (release === undefined) return
+    if (release !== this.#releaseById.get(serverId)) this.#parts.changed(serverId)
     this.#releaseById.set(serverId, release)
     if (rankOf(release) >= rankOf(oldestPeerRelease) || this.#reportedIds.has(serverId)) return
     this.#reportedIds.add(serverId)

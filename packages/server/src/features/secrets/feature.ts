@@ -1,5 +1,5 @@
 /** Gives every server its ensemble's secret and an administrator, and keeps both in the data directory. */
-import type { Feature } from '../../core/feature.ts'
+import type { FeatureWith } from '../../core/feature.ts'
 import type { ServerCore } from '../../core/server-core.ts'
 import { carefulAnswerMs } from '../../ensemble/peer-questions.ts'
 import { monotonicMs } from '../../event-loop/timers.ts'
@@ -10,7 +10,9 @@ import { SecretFiles } from './secret-files.ts'
 /** A standalone server is a quorum by itself. */
 const standalone = { memberById: new Map(), quorums: { isQuorum: () => true } }
 
-export async function secretsFeature(core: ServerCore): Promise<Feature> {
+export type SecretsView = Pick<SecretExchange, 'releaseChanged'>
+
+export async function secretsFeature(core: ServerCore): Promise<FeatureWith<SecretsView>> {
   const { ensemble, driver, security, config } = core
   const { secret } = security.sessionKeys!
   const administrator = security.administrator!
@@ -47,6 +49,7 @@ export async function secretsFeature(core: ServerCore): Promise<Feature> {
   files.save()
   await files.saved
   return {
+    view: exchange,
     ticked: () => {
       files.retry()
       exchange.advance()

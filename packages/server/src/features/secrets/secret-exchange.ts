@@ -76,6 +76,12 @@ export class SecretExchange {
       Object.assign(member, { dueAtMs: 0, hasNews: true })
   }
 
+  /** The member has been upgraded or rolled back within the term. */
+  releaseChanged(serverId: number): void {
+    const member = this.#memberById.get(serverId)
+    if (member !== undefined) member.dueAtMs = 0
+  }
+
   /** A member may have been replaced, and a new leader gives every session a full timeout. */
   termStarted(): void {
     for (const member of this.#memberById.values()) member.dueAtMs = 0

@@ -11,10 +11,11 @@ function srvr(version: string): object {
 
 /** A server in a term, whose only peer gives this answer. */
 function beside(answer: object | NoAnswer) {
-  const seen = { answer, nowMs: 0, askedCount: 0, reports: [] as string[] }
+  const seen = { answer, nowMs: 0, askedCount: 0, changedCount: 0, reports: [] as string[] }
   const releases = new PeerReleases({
     peerIds: () => [2],
     ask: () => (seen.askedCount++, Promise.resolve(seen.answer)),
+    changed: () => void seen.changedCount++,
     report: ({ code, message }) => void seen.reports.push(`${code} ${message}`),
     nowMs: () => seen.nowMs,
   })
@@ -38,6 +39,20 @@ test('a member of an older release is reported once per term, with its version a
   releases.termStarted()
   await run(30)
   assert.equal(seen.reports.length, 2)
+})
+
+test('a rollback of a member is passed on once, and an outage is not', async () => {
+  const { seen, run } = beside(srvr('3.9.7-quorate-0.10.0'))
+  await run(30)
+  for (const [answer, count] of [
+    ['unreachable', 1],
+    [srvr('3.9.7-quorate-0.10.0'), 1],
+    [srvr('3.9.7-quorate-0.9.0'), 2],
+  ] as const) {
+    seen.answer = answer
+    await run(30)
+    assert.equal(seen.changedCount, count)
+  }
 })
 
 test('the previous release, later ones and a member that states no Quorate version are not reported', async () => {
