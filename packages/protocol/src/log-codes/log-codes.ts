@@ -55,6 +55,7 @@ const table = {
   AUDIT_ROTATED: { area: 'process', level: 'info', meaning: 'The audit log reached `quorate.audit.fileSizeInKb` and was rotated.' },
   AUDIT_ROTATION_FAILED: { area: 'process', level: 'warn', meaning: 'The audit log cannot be renamed or reopened, so the open file keeps growing.', action: 'Check its directory’s permissions.' },
   ADMINISTRATOR_READY: { area: 'process', level: 'info', meaning: 'The administrator is `admin`, with the password in `file`.' },
+  SECRET_DAMAGED: { area: 'process', level: 'warn', meaning: '`session-secret.json` or the generated `admin-password` was damaged. The server takes it from the other members. If none has it, the server generates a new one, which ends the sessions or changes the password.', action: 'Check the disk.' },
   SECRET_NOT_STORED: { area: 'process', level: 'warn', meaning: 'The server cannot write `session-secret.json` or `admin-password`, and keeps trying. If no member has stored the secret, a restart ends the sessions.', action: 'Check the free space and permissions of `dataDir`.' },
   SESSION_PROTECTION_CHANGED: { area: 'process', level: 'info, warn', meaning: 'The server now accepts only [secret session passwords](../security/sessions.md) (info), or accepts ZooKeeper’s again because a member issues them (warn).' },
   SECURITY_UNUSABLE: { area: 'process', level: 'fatal', meaning: 'A key store, trust store, secret or password file, JAAS file, keytab or audit log cannot be used. The server exits with code 2.', action: 'Correct it, and test with `quorate server --check`.' },

@@ -113,6 +113,7 @@ export async function checkSecurity(config: ServerConfig, log: LogSink): Promise
     return undefined
   })
   security.close()
+  security.sessionKeys?.report(log)
   security.administrator?.checkAccess(log)
   const secretFile = config.join?.secretFile
   if (secretFile !== undefined) (await import('../join/join-secret.ts')).readJoinSecret(secretFile)

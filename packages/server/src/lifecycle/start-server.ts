@@ -72,6 +72,7 @@ export async function startServer(options: StartOptions): Promise<DiskFullSuperv
       },
       stopped: close,
     })
+    security.sessionKeys?.report(options.log)
     security.administrator?.report(options.log)
     return running
   } catch (error) {

@@ -20,7 +20,12 @@ import type { LogSink } from '../logging/server-log.ts'
 import { accessNotice } from './administrator-access.ts'
 import type { Offer } from './offer.ts'
 import { passwordWarnings } from './password-warnings.ts'
-import { realSecretDisk, replaceSecretFile, type SecretDisk } from './secret-file.ts'
+import {
+  realSecretDisk,
+  replaceSecretFile,
+  reportDamagedSecret,
+  type SecretDisk,
+} from './secret-file.ts'
 
 const userName = 'admin'
 const passwordLengthMax = 256
@@ -32,6 +37,7 @@ export class Administrator implements AdminPasswordStore {
   readonly path: string | undefined
   /** The file in `dataDir`, unless the server has a configured superuser. */
   readonly #storedPath: string | undefined
+  readonly #wasDamaged: boolean = false
   #password: string | undefined
   #digest: string | undefined
   #warnings: readonly string[] = []
@@ -48,7 +54,8 @@ export class Administrator implements AdminPasswordStore {
     this.path = config.isDigestAuthEnabled ? (adminPasswordFile ?? this.#storedPath) : undefined
     if (this.path === undefined) return
     const text = readText(this.#disk, this.path)
-    if (text !== undefined) this.#use(parse(text, this.path))
+    this.#wasDamaged = this.#isGenerated && text !== undefined && isBlank(text)
+    if (text !== undefined && !this.#wasDamaged) this.#use(parse(text, this.path))
     else if (adminPasswordFile !== undefined) throw unusable(`${this.path} does not exist.`)
   }
 
@@ -110,6 +117,7 @@ export class Administrator implements AdminPasswordStore {
   checkAccess(log: LogSink): void {
     const notice = accessNotice(this.#config)
     if (notice !== undefined) log.write(notice)
+    if (this.#wasDamaged) reportDamagedSecret(log, this.path!)
     for (const message of this.#warnings)
       log.write({ level: 'warn', code: 'ADMINISTRATOR_PASSWORD_WEAK', message })
   }
@@ -163,12 +171,19 @@ function parse(text: string, path: string): { password: string; warnings: readon
   const stray = describeStrayCharacters(`The password in ${path}`, password)
   if (isAdministratorPassword(password))
     return { password, warnings: passwordWarnings(text, path).concat(stray ?? []) }
-  throw unusable(`The first line of ${path} must have 1 to ${passwordLengthMax} characters.`)
+  throw unusable(
+    `The first line of ${path} must have 1 to ${passwordLengthMax} characters, and not only spaces or NULs.`,
+  )
 }
 
 export function isAdministratorPassword(value: unknown): boolean {
   const isLine = typeof value === 'string' && !/[\r\n]/.test(value)
-  return isLine && value.trim() !== '' && value.length <= passwordLengthMax
+  return isLine && !isBlank(value) && value.length <= passwordLengthMax
+}
+
+/** A crash or a bad disk can leave a file empty, or filled with zeros. */
+function isBlank(text: string): boolean {
+  return text.replaceAll('\0', '').trim() === ''
 }
 
 function unusable(problem: string, options?: ErrorOptions): ServerError {

@@ -7,6 +7,7 @@ import { rethrow } from '@quorate/log/disk/steps'
 import { syncDirectory, syncNames } from '../disk/durable-directory.ts'
 import { inPoolShare } from '../disk/pool-shares.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
+import type { LogSink } from '../logging/server-log.ts'
 
 /** Holds the secrets that a server generates. */
 export interface SecretDisk {
@@ -20,6 +21,11 @@ export const realSecretDisk: SecretDisk = {
   // If the directory cannot be entered, the check of the data directory names the cause.
   read: (path) => (existsSync(`${dirname(path)}/.`) ? readTextFile(path) : undefined),
   save: saveSecretFile,
+}
+
+export function reportDamagedSecret(log: LogSink, path: string): void {
+  const message = `${path} is damaged. The server takes its content from the other members, or generates a new one if none has it.`
+  log.write({ level: 'warn', code: 'SECRET_DAMAGED', message, fields: { file: path } })
 }
 
 const secretBytesMin = 16

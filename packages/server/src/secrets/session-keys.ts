@@ -5,7 +5,8 @@
  * 2. the one in `session-secret.json`;
  * 3. a new one. It is derived from the join secret if `quorate.sessionProtection` asks for a key, as in 0.9.0, and otherwise random.
  *
- * Only a server without data starts with secret passwords. Other data may have sessions whose passwords were computed.
+ * Only a server without data starts with secret passwords. Other data may have sessions whose passwords were computed. A server whose file
+ * is damaged proposes them too, so that damage alone never turns the protection off.
  */
 import { createHmac, randomBytes } from 'node:crypto'
 import { join } from 'node:path'
@@ -16,6 +17,7 @@ import type { Disk } from '@quorate/log/disk/disk'
 import { folderOf } from '@quorate/log/directory/file-kinds'
 import { ifReadable } from '@quorate/protocol/platform/if-readable'
 import { monotonicMs } from '../event-loop/timers.ts'
+import type { LogSink } from '../logging/server-log.ts'
 import { type Machine, thisMachine } from '../machine.ts'
 import { isJustRestored } from '../storage/restored-data.ts'
 import { EnsembleSecret, fingerprintOf, issuesComputed } from './ensemble-secret.ts'
@@ -23,6 +25,7 @@ import {
   readSecretFile,
   realSecretDisk,
   replaceSecretFile,
+  reportDamagedSecret,
   type SecretDisk,
 } from './secret-file.ts'
 import {
@@ -37,6 +40,7 @@ export class SessionKeys {
   readonly #path: string
   readonly #secretDisk: SecretDisk
   readonly #configuredKey: string | undefined
+  readonly #wasDamaged: boolean
   #secret: EnsembleSecret
   /** The content of the file, if it exists. */
   #savedText: string | undefined
@@ -50,6 +54,11 @@ export class SessionKeys {
       sessionSecretFile === undefined ? undefined : keyOf(sessionSecretFile, 'session secret')
     this.#secretDisk = machine.secretDisk ?? realSecretDisk
     const stored = readStoredSecret(this.#secretDisk, this.#path)
+    this.#wasDamaged = stored === 'damaged'
+    if (stored === 'damaged') {
+      this.#secret = this.#open(this.#propose(true), false)
+      return
+    }
     this.#savedText = stored && formatStoredSecret(stored)
     // Recovery reports a directory that cannot be read.
     const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
@@ -68,6 +77,10 @@ export class SessionKeys {
   get configuredTerms(): SessionTerms {
     const key = this.#configuredKey
     return { protection: this.#config.sessionProtection, keyId: key && fingerprintOf(key) }
+  }
+
+  report(log: LogSink): void {
+    if (this.#wasDamaged) reportDamagedSecret(log, this.#path)
   }
 
   /** What a joining server receives. */

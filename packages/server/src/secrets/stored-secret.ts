@@ -33,9 +33,12 @@ export function formatStoredSecret(secret: StoredSecret): string {
 
 /**
  * @returns undefined if the file does not exist
- * @throws ServerError SECURITY_UNUSABLE
+ * @throws ServerError SECURITY_UNUSABLE if a later release has written it
  */
-export function readStoredSecret(disk: SecretDisk, path: string): StoredSecret | undefined {
+export function readStoredSecret(
+  disk: SecretDisk,
+  path: string,
+): StoredSecret | 'damaged' | undefined {
   const text = disk.read(path)
   if (text === undefined) return undefined
   // The message of a SyntaxError would quote the file.
@@ -44,10 +47,11 @@ export function readStoredSecret(disk: SecretDisk, path: string): StoredSecret |
   const hasKeys = isKey(key) && Array.isArray(otherKeys) && otherKeys.every(isKey)
   const isValid = isProtection(protection) && Number.isSafeInteger(generatedAtMs)
   if (format === storedFormat && hasKeys && isValid) return secret
+  if (typeof format !== 'number' || format <= storedFormat) return 'damaged'
   throw new ServerError(
     'SECURITY_UNUSABLE',
     ExitCode.invalidInvocation,
-    `${path} is damaged, or was written by a later release. Copy it from another member, or delete it. A standalone server then issues ZooKeeper's session passwords until you set quorate.sessionProtection=require.`,
+    `${path} was written by a later release. Run that release, or delete the file. A standalone server then issues ZooKeeper's session passwords until you set quorate.sessionProtection=require.`,
   )
 }
 

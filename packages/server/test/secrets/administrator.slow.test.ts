@@ -120,6 +120,7 @@ describe('the administrator', { concurrency: true, timeout: 60_000 }, () => {
     const cases = [
       [join(servers.directory, 'missing'), /does not exist/],
       [servers.file('empty', '\nhazel'), /first line/],
+      [servers.file('zeros', '\0'.repeat(33)), /first line/],
       [servers.file('long', 'x'.repeat(257)), /first line/],
       [servers.directory, /cannot be read/],
     ] as const

@@ -80,6 +80,29 @@ for (const engine of consensusNames)
     await (await moved.moveTo(ensemble.port(4))).close()
   })
 
+test('a member whose two files are damaged takes both from the others', { timeout }, async (t) => {
+  const ensemble = await createEnsemble(t, 'maxSessionTimeout=100000')
+  await ensemble.startAll()
+  const leader = await ensemble.leader()
+  const damaged = ensemble.ids.find((id) => id !== leader)!
+  const password = await passwordOf(ensemble, damaged)
+  let session = await RawSession.open(ensemble.port(leader), { timeOut: 100_000 })
+  t.after(() => session.abandon())
+  for (const text of ['', '\0'.repeat(33)]) {
+    await ensemble.stop(damaged)
+    for (const name of ['admin-password', 'session-secret.json'])
+      writeFileSync(join(ensemble.directory(damaged), name), text)
+    await ensemble.start(damaged)
+    await until(async () => (await passwordOf(ensemble, damaged)) === password)
+    await until(() => ensemble.server(damaged).mode !== undefined)
+    assert.equal(ensemble.server(damaged).parts!.core.superDigest, digestId(`admin:${password}`))
+    for (const id of [damaged, leader]) {
+      session = await session.moveTo(ensemble.port(id))
+      await assertRefusesComputed(ensemble.port(id), session)
+    }
+  }
+})
+
 test('a new standalone server has both from its start, and keeps them', { timeout }, async (t) => {
   const servers = await JoinedServers.create(t, standalone)
   const first = await servers.start(0, {})

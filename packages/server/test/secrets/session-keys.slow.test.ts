@@ -155,7 +155,7 @@ describe('session secrets', { concurrency: true, timeout: 60_000 }, () => {
     assert.equal(signature, 'c193390678d775278735bd19')
   })
 
-  test('a short or damaged secret stops the start, and is not quoted', async (t) => {
+  test("a short secret or a later release's stops the start, and is not quoted", async (t) => {
     const servers = await JoinedServers.create(t)
     const refused = (keys: Keys, message: RegExp) =>
       assert.rejects(servers.start(0, keys), { code: 'SECURITY_UNUSABLE', message })
@@ -164,9 +164,23 @@ describe('session secrets', { concurrency: true, timeout: 60_000 }, () => {
       { ...standalone, ...short },
       /^Cannot use the session secret in .*shorter than 16/,
     )
-    for (const text of ['hunter2', 'null', '{"format":2}', '{"format":1,"key":"hunter2"}']) {
+    writeFileSync(storedPath(servers, 0), '{"format":2,"key":"hunter2"}')
+    await refused(bootstrap, /^\S+ was written by a later release\. Run that release/)
+  })
+
+  test('a standalone server replaces a damaged secret, and keeps passwords secret', async (t) => {
+    const servers = await JoinedServers.create(t, standalone)
+    await (await servers.start(0, {})).stop()
+    for (const text of ['', '\0'.repeat(159), 'hunter2', 'null', '{"format":1,"key":"hunter2"}']) {
       writeFileSync(storedPath(servers, 0), text)
-      await refused(bootstrap, /^\S+ is damaged, or was written by a later release\. Copy it/)
+      const server = await servers.start(0, {})
+      const { protection, cursorSigner } = server.parts!.core.security.sessionKeys!.secret
+      assert.deepEqual([protection, cursorSigner.acceptsUnsigned], ['require', false])
+      await server.stop()
+      assert.match(readFileSync(storedPath(servers, 0), 'utf8'), /"protection":"require"/)
     }
+    const log = JSON.stringify(servers.logs[0].lines)
+    assert.match(log, /SECRET_DAMAGED/)
+    assert.doesNotMatch(log, /hunter2/)
   })
 })
