@@ -58,14 +58,15 @@ for (const [mode, count] of [
         new Mutex(zk, `/tenants/orders/locks/${at}`).acquire()
       const locks = await Promise.all(clients.slice(0, half).map(acquire))
       const standbys = Promise.all(clients.slice(half).map(acquire))
+      // If an assertion fails, the clients are closed, and this rejection would hide the cause.
+      standbys.catch(() => {})
       await json('grants add sasl:billing /tenants/billing --allow write')
       await until(
         async () => {
           const { impact } = await json('grants mode enforce --dry-run')
-          return (
-            impact.clients.filter((it) => it.ephemeralCount === 1 && it.watchCount > 0).length ===
-            count
-          )
+          const idle = impact.clients.filter((it) => it.ephemeralCount === 1 && it.watchCount > 0)
+          // During a slow start, the harness's client dials several servers, and the sessions that it does not use must expire first.
+          return idle.length === count && impact.gaps.length === 0
         },
         { timeoutMs: 60_000 },
       )
