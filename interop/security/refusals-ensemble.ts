@@ -111,6 +111,11 @@ export async function withSecuredEnsemble(
         ? modes.indexOf('leader')
         : undefined
     })
+    // Until then, a server takes a wrong session password for one that it cannot check yet.
+    await eventually(
+      { what: 'the shared secret', timeoutMs: 30_000, explain },
+      () => servers[index]!.parts!.core.security.sessionKeys!.secret.isSettled || undefined,
+    )
     await use({
       host: hosts[index]!,
       ports: portsOf(index + 1),
