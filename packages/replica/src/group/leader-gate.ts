@@ -1,11 +1,12 @@
 /** Connects a leader's write pipeline with the rules of its group. Each check returns an ErrorCode. */
+import { endedFenceCxid } from '@quorate/consensus/parts/log/takeover-fence'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
 import { type SessionId, sessionIdOf } from '@quorate/protocol/txn/zxid'
 import type { Preparer } from '@quorate/tree/prepare/preparer'
 import type { Tree } from '@quorate/tree/tree'
-import { endedFenceCxid, serverWrite, type Write } from '../requests/write.ts'
+import { serverWrite, type Write } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
 import { Session, type SessionTracker } from '../sessions/session-tracker.ts'

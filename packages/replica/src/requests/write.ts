@@ -1,4 +1,5 @@
 /** Write requests, before they are prepared as transactions. */
+import { endedFenceCxid } from '@quorate/consensus/parts/log/takeover-fence'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { readInt32 } from '@quorate/protocol/jute/bytes'
@@ -9,12 +10,6 @@ import type { TxnResult } from '@quorate/tree/apply/txn-result'
 import { isKeeperWrite } from '@quorate/tree/prepare/write-request'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { Session, SessionHalves } from '../sessions/session-tracker.ts'
-
-/**
- * A fence is a transaction that changes nothing. Once it is committed, no earlier write of its session can still be applied. This is the
- * cxid of a fence for an ended session. No client uses it.
- */
-export const endedFenceCxid = -600
 
 /**
  * The cxid of the no-op transaction (fence) that a request proposes in its own session. It depends on the request's xid, because the

@@ -4,12 +4,13 @@
  * 1. A confirmation shows that this server still leads, which makes a read linearizable.
  * 2. A fence is a transaction that changes nothing. Once it is committed, no earlier write of its session can still be applied.
  */
+import { endedFenceCxid } from '@quorate/consensus/parts/log/takeover-fence'
 import type { LeaderTerm } from '@quorate/consensus/engine/terms'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
-import { endedFenceCxid, fenceCxid, type OrderedRequest } from '../requests/write.ts'
+import { fenceCxid, type OrderedRequest } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import type { AuthorityHost } from './authority.ts'

@@ -18,7 +18,7 @@ import type {
   LearnerTerm,
   Proposal,
 } from '@quorate/consensus/engine/terms'
-import { isTakeoverFence } from '@quorate/consensus/parts/log/takeover-fence'
+import { endedFenceCxid, isTakeoverFence } from '@quorate/consensus/parts/log/takeover-fence'
 import {
   pathRecord,
   pathVersionRequest,
@@ -48,7 +48,6 @@ import type { SessionIds } from '../sessions/session-ids.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import { TransientMap } from '../collections/transient-map.ts'
 import {
-  endedFenceCxid,
   fenceCxid,
   isClientTxn,
   isTxnOf,

@@ -1,4 +1,5 @@
 /** The checks that a leader makes of a write's session before it proposes the write. Each returns an ErrorCode. */
+import { endedFenceCxid } from '@quorate/consensus/parts/log/takeover-fence'
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import type { JuteReader } from '@quorate/protocol/jute/jute-reader'
@@ -11,7 +12,7 @@ import {
 import { RequestCheck } from '@quorate/tree/prepare/request-check'
 import type { Tree } from '@quorate/tree/tree'
 import type { ReplicaOptions } from '../replica-options.ts'
-import { endedFenceCxid, type Write } from '../requests/write.ts'
+import type { Write } from '../requests/write.ts'
 import type { LocalSessions } from './local-sessions.ts'
 import type { SessionIds } from './session-ids.ts'
 import type { Session, SessionHalves, SessionTracker } from './session-tracker.ts'

@@ -13,6 +13,12 @@ export const rootDelete: Pick<ForwardedRequest, 'type' | 'body'> = {
   body: encode(pathVersionRequest, { path: '/', version: -1 }),
 }
 
+/**
+ * A fence is a transaction that changes nothing. Once it is committed, no earlier write of its session can still be applied. This is the
+ * cxid of a fence for an ended session. No client uses it.
+ */
+export const endedFenceCxid = -600
+
 /** @param count differs for each such fence that the server has in flight */
 export function takeoverFenceCxid(serverId: number, count: number): number {
   return 0x8000_0000 | ((serverId & 0xff) << 21) | (count & 0x1f_ffff)

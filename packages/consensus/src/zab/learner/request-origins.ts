@@ -9,7 +9,7 @@
 import { isExclusiveXid } from '@quorate/protocol/client/xid-ranges'
 import type { SessionId } from '@quorate/protocol/txn/zxid'
 import type { ForwardedRequest } from '../../engine/terms.ts'
-import { isTakeoverFence } from '../../parts/log/takeover-fence.ts'
+import { endedFenceCxid, isTakeoverFence } from '../../parts/log/takeover-fence.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
 
 export type RequestOrigin = LearnerHandler | 'self'
@@ -57,7 +57,8 @@ export class RequestOrigins {
   originThatMayAwait({ session, cxid }: ForwardedRequest): RequestOrigin | undefined {
     const location = this.#locationBySession?.get(session)
     if (location?.highestCxid === undefined || isTakeoverFence(cxid)) return undefined
-    if (isExclusiveXid(cxid)) return undefined
+    // Any server may ask whether a session has ended, and each can use the other's result.
+    if (cxid === endedFenceCxid || isExclusiveXid(cxid)) return undefined
     return cxid < 0 || cxid >= location.highestCxid ? location.origin : undefined
   }
 
