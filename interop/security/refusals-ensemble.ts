@@ -105,17 +105,8 @@ export async function withSecuredEnsemble(
       )
     }
     const explain = (): string => JSON.stringify(logs, undefined, 1)
-    const index = await eventually({ what: 'a leader', timeoutMs: 30_000, explain }, () => {
-      const modes = servers.map(({ mode }) => mode)
-      return modes.includes('follower') && modes.includes('leader')
-        ? modes.indexOf('leader')
-        : undefined
-    })
-    // Until then, a server takes a wrong session password for one that it cannot check yet.
-    await eventually(
-      { what: 'the shared secret', timeoutMs: 30_000, explain },
-      () => servers[index]!.parts!.core.security.sessionKeys!.secret.isSettled || undefined,
-    )
+    const wait = { what: 'a leader with the shared secret', timeoutMs: 30_000, explain }
+    const index = await eventually(wait, () => readyLeaderAmong(servers))
     await use({
       host: hosts[index]!,
       ports: portsOf(index + 1),
@@ -125,4 +116,12 @@ export async function withSecuredEnsemble(
   } finally {
     for (const server of servers) await server.stop()
   }
+}
+
+/** Until its secret is settled, a server takes a wrong session password for one that it cannot check yet. */
+function readyLeaderAmong(servers: readonly RunningServer[]): number | undefined {
+  const modes = servers.map(({ mode }) => mode)
+  if (!modes.includes('follower') || !modes.includes('leader')) return undefined
+  const index = modes.indexOf('leader')
+  return servers[index]!.parts!.core.security.sessionKeys!.secret.isSettled ? index : undefined
 }
