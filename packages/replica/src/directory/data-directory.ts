@@ -95,8 +95,16 @@ export class DataDirectory {
     return port.hasOneVolume ? files.map((file) => ({ ...file, volume: 'data' })) : files
   }
 
-  /** A failure is reported, and postpones such removals. @param isValid whether the situation of the decision still holds */
-  *carryOut(removal: Removal, isValid: () => boolean): Task<void> {
+  /**
+   * A failure is reported, and postpones such removals.
+   * @param isValid whether the situation of the decision still holds
+   * @param freed called for each file that is gone, and was not moved
+   */
+  *carryOut(
+    removal: Removal,
+    isValid: () => boolean,
+    freed?: (file: StoredFile) => void,
+  ): Task<void> {
     try {
       if (!(yield* this.#check(removal))) return
       for (const file of removal.files) {
@@ -104,6 +112,7 @@ export class DataDirectory {
         if (isSimulated())
           assertInvariant(!removal.remaining?.includes(file), 'a checked snapshot stays')
         yield* this.#remove(file, removal)
+        if (removal.moved?.includes(file) !== true) freed?.(file)
       }
       this.#reportRemoved(removal)
     } catch (error) {

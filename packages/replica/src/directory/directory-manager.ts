@@ -165,7 +165,8 @@ export class DirectoryManager {
         'a damaged member keeps its files',
         removal.reason,
       )
-      yield* this.#directory.carryOut(removal, () => this.#dataAt(revision) === situation.data)
+      const isValid = (): boolean => this.#dataAt(revision) === situation.data
+      yield* this.#directory.carryOut(removal, isValid, (file) => this.#parts.tally.deduct(file))
     }
   }
 

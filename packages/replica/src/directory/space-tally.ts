@@ -1,5 +1,5 @@
 /** Measures and adds up the disk space of a server's replicas, which share its volumes and may run on different threads. */
-import { bytesOf, type Inventory, ofKind } from '@quorate/log/directory/inventory'
+import { bytesOf, type Inventory, ofKind, type StoredFile } from '@quorate/log/directory/inventory'
 import { isForUndo } from '@quorate/log/directory/undo-files'
 import type { ServerReplica } from '../composition/server-replica.ts'
 
@@ -79,6 +79,12 @@ export class SpaceTally {
   /** Returns and resets the sum of {@link addCopyLack}. Call it when all replicas have stopped, so that their files may be removed. */
   takeCopyLack(): number {
     return Number(Atomics.exchange(this.sums, copyLackAt, 0n))
+  }
+
+  /** Until this replica's next measurement, the others would count a removed file both as free space and as a file. */
+  deduct({ volume, bytes }: Pick<StoredFile, 'volume' | 'bytes'>): void {
+    const name = `${volume}Bytes` as const
+    this.publish({ ...this.#own, [name]: Math.max(this.#own[name] - bytes, 0) })
   }
 
   withdraw(): void {

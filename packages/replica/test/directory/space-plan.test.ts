@@ -62,6 +62,19 @@ test('replicas share the reserve and the space of the history', () => {
   assert.deepEqual(group.publish(noUsage), tree)
 })
 
+test('a file that one replica removes does not enlarge the volume for another', () => {
+  const root = new SpaceTally()
+  const group = new SpaceTally(root.sums)
+  const spareBytesAt = (freeBytes: number): number =>
+    planSpace({ ...oneVolume, freeBytes }, group.publish(tree)).data.spareBytes
+  root.publish({ ...tree, dataBytes: tree.dataBytes + gib })
+  const before = spareBytesAt(6 * gib)
+  root.deduct({ volume: 'data', bytes: gib })
+  assert.equal(spareBytesAt(7 * gib), before)
+  root.publish(tree)
+  assert.equal(spareBytesAt(7 * gib), before)
+})
+
 test('unknown free space limits nothing', () => {
   const plan = planSpace({ ...oneVolume, freeBytes: Infinity }, tree)
   assert.deepEqual([plan.hasDeficit, plan.data.isSmall, plan.creditBytes], [false, false, Infinity])
