@@ -23,18 +23,22 @@ interface Interregnum {
 }
 
 export function judgeKeepers(input: CheckInput): Findings {
-  const { chronicle, workers, containerCheckMs, wallClockAheadMs } = input
+  const { chronicle, committed, workers, containerCheckMs, wallClockAheadMs } = input
   const problems: string[] = []
   const removals = removalsIn(chronicle)
   const interregna = interregnaOf(chronicle)
   let outlivedCount = 0
   for (const worker of workers) {
     const attendance = new ConnectedPeriods(worker)
-    for (const { path, atMs } of removals) {
+    for (const { path, zxid, atMs } of removals) {
       if (path !== touchedPath(worker)) continue
       const toUs = usOf(atMs, wallClockAheadMs)
-      if (attendance.covers({ fromUs: toUs - ttlMs * 1_000, toUs }))
-        problems.push(`${path} was taken away, though ${worker.name} was there to touch it`)
+      if (!attendance.covers({ fromUs: toUs - ttlMs * 1_000, toUs })) continue
+      const ageMs = atMs - committed.nodeAt(path, zxid - 1)!.mtime
+      const leaderMs = atMs - (interregna.findLast(({ toMs }) => toMs <= atMs)?.toMs ?? -Infinity)
+      problems.push(
+        `${path} was taken away, though ${worker.name} was there to touch it: at ${Math.round(toUs)} µs in the journals, ${ageMs} ms after its last touch and ${leaderMs} ms after a change of leader`,
+      )
     }
     if (worker.killedAtUs === undefined) continue
     outlivedCount++
@@ -73,9 +77,11 @@ function usOf(wallMs: number, wallClockAheadMs: number): number {
 }
 
 /** The nodes that the servers deleted by themselves. */
-function removalsIn(chronicle: TxnChronicle): readonly { path: string; atMs: number }[] {
-  return chronicle.committed.flatMap(({ txn: { header, body } }) =>
-    body.type === OpCode.deleteContainer ? [{ path: body.path, atMs: header.time }] : [],
+function removalsIn(
+  chronicle: TxnChronicle,
+): readonly { path: string; zxid: number; atMs: number }[] {
+  return chronicle.committed.flatMap(({ zxid, txn: { header, body } }) =>
+    body.type === OpCode.deleteContainer ? [{ path: body.path, zxid, atMs: header.time }] : [],
   )
 }
 
