@@ -12,7 +12,8 @@ import type { Checker } from '../checker.ts'
  *    store it. A server with less could win an election against servers that hold earlier committed transactions.
  * 2. When a leader starts, a quorum of its active membership has its epoch on disk. Otherwise those servers could follow a leader of an
  *    earlier epoch, and truncate what this one commits.
- * 3. The stored epoch never decreases.
+ * 3. The stored epoch never decreases, unless a server with an empty log yields to others that have committed transactions. It has none to
+ *    protect, and a lower epoch can only make it lose an election.
  *
  * A lost disk is the operator's responsibility, and counts as intact until the server stores an epoch again.
  */
@@ -75,8 +76,12 @@ export class EpochsOnDisk implements Checker {
     const before = this.#epochByServer.get(server) ?? 0
     this.#epochByServer.set(server, epoch)
     this.#lostDisks.delete(server)
-    if (epoch < before) return `${server} lowers the epoch on its disk from ${before} to ${epoch}`
     const durableZxid = this.#durableByServer.get(server) ?? 0
+    const mayYield = durableZxid === 0 && this.#chronicle.committed.length > 0
+    if (epoch < before)
+      return mayYield
+        ? undefined
+        : `${server} lowers the epoch on its disk from ${before} to ${epoch}`
     const startZxid = this.#startByEpoch.get(epoch)
     if (startZxid === undefined) this.#startByEpoch.set(epoch, durableZxid)
     if (startZxid === undefined || epoch === before) return undefined

@@ -3,7 +3,8 @@ import { test } from 'node:test'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
 import { EpochsOnDisk } from '../../../src/checkers/consensus/epochs-on-disk.ts'
 import type { Observation } from '../../../src/history/observation.ts'
-import { judged, proposed, recovered, setBody, txnOf } from '../wrong-chronicle.ts'
+import { TxnChronicle } from '../../../src/history/txn-chronicle.ts'
+import { judged, proposed, recovered, setBody, txnOf, verdict } from '../wrong-chronicle.ts'
 
 const epoch = 0x1_0000_0000
 
@@ -96,4 +97,18 @@ test('epochs-on-disk: a disk that is lost counts as if it were there, until it h
 test('epochs-on-disk: an epoch never goes back, but on another disk', () => {
   assert.match(judge(...begun, hasEpoch('server1', 1))!, /server1 lowers the epoch .* from 2 to 1/)
   assert.equal(judge(...begun, losesDisk('server1'), hasEpoch('server1', 0)), undefined)
+})
+
+test('epochs-on-disk: only an empty server may lower its epoch, and only if others have commits', () => {
+  const chronicle = new TxnChronicle()
+  const lowered = (durableZxid: Zxid) =>
+    verdict(new EpochsOnDisk(chronicle), [
+      loads('server1', durableZxid),
+      hasEpoch('server1', 2),
+      hasEpoch('server1', 1),
+    ])
+  assert.match(lowered(0)!, /server1 lowers the epoch/)
+  chronicle.commit(chronicle.add(chronicle.root, txnOf(epoch + 1, setBody('/x', 1), 1), undefined))
+  assert.equal(lowered(0), undefined)
+  assert.match(lowered(epoch + 1)!, /server1 lowers the epoch/)
 })
