@@ -148,10 +148,12 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
 
   /** @returns the pause before the next refresh, in ms */
   async #touchOnce(setbacks: Setbacks, limit: Limit): Promise<number> {
+    const { clock } = this.#zk.world
+    // Refresh twice per TTL, as Curator does, so that one late refresh is harmless. Slow replies must not lengthen that period.
+    const nextAtMs = clock.nowMs() + this.#ttlMs / 2
     try {
       await this.#refreshChild(limit)
-      // Refresh twice per TTL, as Curator does, so that one late refresh is harmless.
-      return this.#ttlMs / 2
+      return Math.max(nextAtMs - clock.nowMs(), 0)
     } catch (error) {
       const isRace = codeOf(error) === 'NoNode' || codeOf(error) === 'NodeExists'
       if (!isRace && !mayResume(this.#zk, error, true)) throw error

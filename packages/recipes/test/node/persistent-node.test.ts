@@ -171,6 +171,11 @@ describe('a persistent node', () => {
   })
 })
 
+/** The pending pause between two refreshes, with a TTL of 1,000 s. */
+function pauseIn(world: AlarmWorld): number | undefined {
+  return world.delaysMs.find((delayMs) => delayMs > 400_000 && delayMs <= 500_000)
+}
+
 describe('a persistent TTL node', () => {
   it('is a container whose child is touched while it is kept', limits, async () => {
     const node = persistentTtlNode(zk, path, 'me', { ttlMs: 40 })
@@ -212,9 +217,21 @@ describe('a persistent TTL node', () => {
     const world = new AlarmWorld()
     const client = new PlainZooKeeper(server.connectString, {}, world)
     persistentTtlNode(client, path, 'me', { ttlMs: 1_000_000 })
-    await until(() => world.isSet(500_000))
+    await until(() => pauseIn(world) !== undefined)
     await client.close()
-    await until(() => !world.isSet(500_000))
+    await until(() => pauseIn(world) === undefined)
+  })
+
+  it('counts the time that a refresh takes towards its period', limits, async () => {
+    const world = new AlarmWorld()
+    const { nowMs } = world.clock
+    let readCount = 0
+    // Time passes between any two readings, however fast the server is.
+    world.clock.nowMs = () => nowMs() + ++readCount
+    await using client = new PlainZooKeeper(server.connectString, {}, world)
+    await using _ = persistentTtlNode(client, path, 'me', { ttlMs: 1_000_000 })
+    await until(() => pauseIn(world) !== undefined)
+    assert.ok(pauseIn(world)! < 500_000)
   })
 
   it('pauses for at most a quarter of its TTL between repairs', limits, async () => {
