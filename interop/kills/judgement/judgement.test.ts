@@ -141,6 +141,13 @@ test('two holders at once are told', () => {
   assert.match(problemsOf({ steps, workers }).join('\n'), /lock-exclusion: mutex is held/)
 })
 
+test('a holder that is granted its own node again is one holder, unlike two with that node', () => {
+  const again = granted('/recipes/mutex/one', 3, zxid(3))
+  assert.deepEqual(problemsOf({ steps: locked, workers: [witness('a', [one, again])] }), [])
+  const workers = [witness('a', [one]), witness('b', [again])]
+  assert.match(problemsOf({ steps: locked, workers }).join('\n'), /lock-exclusion: mutex is held/)
+})
+
 test('a guarded write by a lock that was gone is told', () => {
   const wrote: WorkerEvent = { type: 'wrote', path: '/recipes/mutex/one', zxid: zxid(5) }
   assert.match(

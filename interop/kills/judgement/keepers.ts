@@ -93,7 +93,9 @@ function goneAtMs({ committed, chronicle }: CheckInput, path: string): number {
   return chronicle.committed.find(({ zxid }) => zxid === last.zxid)!.txn.header.time
 }
 
-function interregnaOf({ committed }: TxnChronicle): readonly Interregnum[] {
+function interregnaOf(chronicle: TxnChronicle): readonly Interregnum[] {
+  // The no-op with which a Raft term begins has no time.
+  const committed = chronicle.committed.filter(({ txn }) => txn.header.time > 0)
   return committed.flatMap(({ zxid, txn }, i) => {
     const before = committed[i - 1]
     const isFirst =

@@ -45,9 +45,11 @@ export class LockExclusion implements Checker {
   }
 
   #problemAt(lock: string, grants: readonly Granted[], zxid: number): string | undefined {
-    const present = grants.filter(
+    const standing = grants.filter(
       (grant) => grant.zxid <= zxid && this.#committed.nodeAt(grant.path, zxid) !== undefined,
     )
+    // After an outage, a latch leads again with the same node.
+    const present = [...new Map(standing.map((it) => [`${it.client} ${it.path}`, it])).values()]
     const holders = present.filter(
       (writer) => !present.some((grant) => isDowngradeOf(grant, writer)),
     )
