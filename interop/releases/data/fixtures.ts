@@ -14,7 +14,7 @@ import {
   superuser,
   type Variables,
 } from '../built-command.ts'
-import { dataArchiveOf, type Version } from '../release-table.ts'
+import { dataArchiveOf } from '../release-table.ts'
 import type { NodesByPath } from './fixture-session.ts'
 import { Servers } from './servers.ts'
 import { openHistory } from '../../../harness/server-process.ts'
@@ -35,7 +35,7 @@ export const century = '36500d'
 
 /** The text files that may hold `@ROOT@`, `@PORTn@` or `@SIGNATURE@`. */
 export const templates: RegExp =
-  /\/(zoo\.cfg|ensemble\.json|backups\.json|quorate\.lastlog|membership[^/]*)$/
+  /\/(zoo\.cfg|ensemble\.json|backups\.json|quorate\.lastlog|membership[^/]*|quorate-members-\w+\.json)$/
 
 export function loginVariables(login: string | undefined): Variables {
   if (login === undefined) return {}
@@ -95,7 +95,7 @@ export class Fixtures extends BuiltCommand {
   }
 
   /** For a test file. Its tests share the ports, so the processes of each are killed when it ends. */
-  static async ofRelease(version: Version): Promise<Fixtures> {
+  static async ofRelease(version: string): Promise<Fixtures> {
     const fixtures = await Fixtures.unpack(dataArchiveOf(version))
     afterEach(() => fixtures[Symbol.asyncDispose]())
     return fixtures
@@ -206,6 +206,31 @@ export class Fixtures extends BuiltCommand {
       keys: ['quorate.autopilot=true', 'quorate.autopilot.stableAfterMs=500', ...keys],
       properties,
     })
+  }
+
+  /** Member 1, 2 or 3 of an ensemble with `server.N` lines. The fixture is only its data directory, `FOLDER/ID`. */
+  member(folder: string, id: number): Promise<Servers> {
+    const port = this.clientPorts[id - 1]!
+    this.write(`${folder}/${id}.cfg`, [
+      'tickTime=2000',
+      'initLimit=10',
+      'syncLimit=5',
+      `dataDir=${this.path(folder, `${id}`)}`,
+      'clientPortAddress=127.0.0.1',
+      `clientPort=${port}`,
+      ...[0, 1, 2].map((machine) => `server.${machine + 1}=${this.peerAddress(machine)}`),
+    ])
+    return this.serve(['server', `${folder}/${id}.cfg`], [port])
+  }
+
+  /** A server that creates an ensemble, unless it knows of one. Its join secret is in `founder`. */
+  founder(folder: string): Promise<Servers> {
+    const flags = [
+      '--bootstrap',
+      '--join-secret-file=founder/join.secret',
+      `--advertise=${this.peerAddress(0)}`,
+    ]
+    return this.standalone(folder, { flags })
   }
 
   /** An empty ensemble of one member, because a shadow cannot follow a standalone server. */
