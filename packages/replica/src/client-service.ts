@@ -145,6 +145,7 @@ export class ClientService
     this.order = new ReplyOrder(
       (request) => this.#writeAnswered(request),
       (connection) => this.hold.closeAsked(connection),
+      (connection) => this.#ports.reconfigAnswered(connection),
     )
     // Start from the clock, so that the cxids differ from those of fences that an earlier service still has in flight.
     this.#takeoverCount = this.wallMs
@@ -562,8 +563,7 @@ export class ClientService
   }
 
   #writeAnswered(request: OrderedRequest): void {
-    const { connection, type } = request
-    if (type === OpCode.reconfig) this.#ports.reconfigAnswered(connection)
+    const { connection } = request
     this.requestAnswered(connection, request)
     if (connection.requests.deferred.length > 0) this.router.resume(connection)
     if (connection.isClosed) this.router.forget(connection)

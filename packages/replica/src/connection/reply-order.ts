@@ -5,6 +5,7 @@
  * 2. A reply that is ready early is encoded and queued, so it shows the state of that moment. A waiting read is executed when it is next.
  */
 import { ErrorCode } from '@quorate/protocol/client/error-code'
+import { OpCode } from '@quorate/protocol/client/op-code'
 import { readLong } from '@quorate/protocol/jute/bytes'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
 import type { Zxid } from '@quorate/protocol/txn/zxid'
@@ -24,17 +25,21 @@ export class ReplyOrder {
   heldBytes = 0
   readonly #answered: (request: OrderedRequest) => void
   readonly #close: (connection: ClientConnection) => void
+  readonly #reconfigAnswered: ((connection: ClientConnection) => void) | undefined
   /** The replies that wait for an earlier one, by request ordinal, for the few connections that have any. */
   readonly #heldByConnection = new Map<ClientConnection, Map<number, HeldAnswer>>()
 
   /**
    * @param answered called after each reply
    * @param close closes a connection after the reply to its closeSession
+   * @param reconfigAnswered called before the result of a reconfiguration can reach the link
    */
   constructor(
     answered: (request: OrderedRequest) => void,
     close = (connection: ClientConnection): void => connection.close('asked'),
+    reconfigAnswered?: (connection: ClientConnection) => void,
   ) {
+    this.#reconfigAnswered = reconfigAnswered
     this.#close = close
     this.#answered = answered
   }
@@ -42,6 +47,7 @@ export class ReplyOrder {
   /** Ends the reply to `request` that the caller has begun. The caller must not begin a reply on a closed connection. */
   end(request: OrderedRequest): void {
     const { connection } = request
+    if (request.type === OpCode.reconfig) this.#reconfigAnswered?.(connection)
     if (connection.isClosed) this.#count(request)
     else if (request.ordinal === connection.requests.answeredCount + 1) {
       connection.endReply()

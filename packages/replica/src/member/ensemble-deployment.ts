@@ -52,6 +52,8 @@ export class EnsembleDeployment implements Deployment {
   readonly #isDiskless: boolean
   readonly #diskLedger: DiskLedger | undefined
   readonly #survey: DamageSurvey
+  /** The links that have got the reply to a reconfiguration in this event-loop iteration. */
+  readonly #newlyHeld: HeldLink[] = []
   #startTimer: Appointment | undefined
   #lookingSinceMs: number | undefined
 
@@ -138,6 +140,7 @@ export class EnsembleDeployment implements Deployment {
 
   /** The service goes first, so that the requests it resumes share this iteration's fsync and packets. */
   turnEnded(engine: Engine): void {
+    this.#endTurnOfLinks()
     this.#terms.service?.turnEnded()
     engine.turnEnded()
     this.snapshots?.takeDue()
@@ -166,6 +169,7 @@ export class EnsembleDeployment implements Deployment {
 
   /** Does not wait for writes in flight, because clients can learn their outcome from another server. */
   drain(done: () => void): void {
+    this.#endTurnOfLinks()
     done()
   }
 
@@ -217,11 +221,22 @@ export class EnsembleDeployment implements Deployment {
   }
 
   reconfigAnswered(connection: ClientConnection): void {
-    if (connection.link instanceof HeldLink) return
-    connection.link = new HeldLink(connection.link, {
-      membershipWrites: this.#parts.peers.membershipWrites,
-      report: (report) => this.#terms.report(report),
-    })
+    const { membershipWrites } = this.#parts.peers
+    const link =
+      connection.link instanceof HeldLink
+        ? connection.link
+        : new HeldLink(connection.link, {
+            membershipWrites,
+            report: (report) => this.#terms.report(report),
+          })
+    connection.link = link
+    link.hold()
+    this.#newlyHeld.push(link)
+    this.#terms.requestTurnEnd()
+  }
+
+  #endTurnOfLinks(): void {
+    while (this.#newlyHeld.length > 0) this.#newlyHeld.pop()!.turnEnded()
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * The link of a client that has reconfigured the ensemble. It delays output and the close while a membership is being written to disk. A
- * client that has the reply may shut down the removed servers, and a restart from the old files would then wait for them.
+ * The link of a client that has reconfigured the ensemble. It delays the reply, later output and the close until the new membership is on
+ * disk. A client that has the reply may shut down the removed servers, and a restart from the old files would then wait for them.
  */
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
 import type { ClientLink } from '../driver-port.ts'
@@ -20,6 +20,9 @@ export class HeldLink implements ClientLink {
   readonly lane: ClientLink['lane']
   readonly #link: ClientLink
   readonly #driver: Driver
+  #isHolding = false
+  /** The calls since `hold`, until the end of that event-loop iteration. */
+  #early: (() => void)[] | undefined
   #heldBytes = 0
   #isDisconnected = false
 
@@ -38,8 +41,22 @@ export class HeldLink implements ClientLink {
     return this.#link.queuedBytes
   }
 
+  /** The reply to a reconfiguration is about to be sent. The engine may begin to write the membership only afterwards. */
+  hold(): void {
+    this.#isHolding = true
+    this.#early ??= []
+  }
+
+  /** The event-loop iteration of `hold` has ended, so the write of the membership has begun. */
+  turnEnded(): void {
+    const early = this.#early ?? []
+    this.#early = undefined
+    for (const run of early) this.#whenWritten(run)
+  }
+
   write(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#isDisconnected) return true
+    if (!this.#isHolding) return this.#link.write(bytes, start, end)
     if (this.#heldBytes > heldBytesMax) {
       this.#disconnect()
       return true
@@ -49,6 +66,7 @@ export class HeldLink implements ClientLink {
     this.#heldBytes += copy.length
     this.#whenWritten(() => {
       this.#heldBytes -= copy.length
+      this.#isHolding = this.#heldBytes > 0 || this.#early !== undefined
       this.#link.write(copy, 0, copy.length)
     })
     return true
@@ -81,8 +99,11 @@ export class HeldLink implements ClientLink {
   }
 
   #whenWritten(run: () => void): void {
-    this.#driver.membershipWrites.whenIdle(() => {
-      if (!this.#isDisconnected) run()
-    })
+    if (!this.#isHolding) run()
+    else if (this.#early !== undefined) this.#early.push(run)
+    else
+      this.#driver.membershipWrites.whenIdle(() => {
+        if (!this.#isDisconnected) run()
+      })
   }
 }

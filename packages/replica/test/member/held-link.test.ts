@@ -8,6 +8,7 @@ import {
 import { ErrorCode } from '@quorate/protocol/client/error-code'
 import { OpCode } from '@quorate/protocol/client/op-code'
 import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
+import { thresholdDefaults } from '../../src/front/thresholds.ts'
 import { create, exists, type TestClient } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
 
@@ -29,7 +30,7 @@ function holdFiles({ disk }: MemberMachine): () => void {
   return () => held[0]()
 }
 
-function remove(client: TestClient, { serverId }: MemberMachine): void {
+function remove(client: TestClient, { serverId }: { serverId: number }): void {
   const change = { joiningServers: null, leavingServers: `${serverId}`, newMembers: null }
   client.send(OpCode.reconfig, reconfigRequest, { ...change, curConfigId: -1 })
 }
@@ -50,6 +51,33 @@ for (const asked of ['leader', 'follower'] as const)
       assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
       assert.equal(client.isClosed, false)
     })
+
+for (const asked of ['leader', 'follower'] as const) {
+  test(`the ${asked} also holds a reconfig reply that fills its buffer`, () => {
+    const thresholds = { ...thresholdDefaults, gatheredBytesMax: 1, crowdedBytesMax: 1 }
+    const { world, third, ...machines } = established({ thresholds })
+    const client = machines[asked].connectedClient()
+    const release = holdFiles(machines[asked])
+    remove(client, third)
+    world.run(100)
+    assert.deepEqual(client.takeReplies(), [])
+    release()
+    assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
+  })
+
+  test(`a client of the ${asked} does not wait for the reconfiguration of another`, () => {
+    const { world, third, ...machines } = established()
+    const client = machines[asked].connectedClient()
+    // The ensemble has no such server, so this changes only the membership's version.
+    remove(client, { serverId: 9 })
+    world.run(100)
+    assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
+    holdFiles(machines[asked])
+    remove(machines[asked].connectedClient(), third)
+    world.run(100)
+    assert.equal(exists(client, '/').err, ErrorCode.Ok)
+  })
+}
 
 test('the output that waits after a held reconfig reply is bounded', () => {
   const { leader, third } = established()
