@@ -55,6 +55,7 @@ export async function healing(stage: Stage): Promise<void> {
     for (const recipe of during.splice(0)) open(recipe, random.pick([100, durationMs]))
     await bed.sleep(durationMs)
     end()
+    await awaitStores(stage)
     await clients.expectService(servers, cause)
     for (const recipe of after.splice(0)) open(recipe, 100)
     // Otherwise the next outage interrupts the recovery.
@@ -97,6 +98,15 @@ function beginOutage(
   const links = isolated.flatMap((it) => it.links)
   const names = isolated.map(({ host }) => host.name).join(' and ')
   return { what: `a partition (${rule}) of ${names}`, end: bed.network.cut(links, rule) }
+}
+
+/** A store with a tiny cache needs a write for each replayed transaction, so its loading time depends on the log and not on the outage. */
+function awaitStores({ bed, servers }: Stage): Promise<void> {
+  return bed.until(() => {
+    const replicas = servers.flatMap((server) => bed.replicasOn(server))
+    const loading = replicas.find((it) => it.storage.usesStore && !it.isDown && !it.isServing)
+    return loading && `${loading.host.name} has not loaded its store`
+  })
 }
 
 /** Waits until each application has used each recipe, while `healing` measures the time. */
