@@ -24,7 +24,7 @@ const address = ['--server', `127.0.0.1:${fixtures.port}`]
 test('the recipes of 0.10.0 keep their firings, disabled instances and shards', async () => {
   const server = await startRecipes('for-recipes')
   const owner = await server.open({ session: recipes.session })
-  using _pings = owner.keepAlive()
+  using _ = owner.keepAlive()
   await server.assertNodes(recipes.nodes)
 
   assert.partialDeepStrictEqual(
