@@ -252,6 +252,7 @@ export class SimulatedDriver implements ServerDriver, LedgerObserver {
     const replica = this.#replica
     const connection = replica.clientConnected(new SimulatedClientLink(endpoint))
     if (connection === undefined) return endpoint.close()
+    this.retention.review(this.#servedJournal)
     endpoint.handler = {
       received: (bytes) =>
         lend(bytes, (lent) => replica.serveInput(connection, lent, 0, lent.length)),
