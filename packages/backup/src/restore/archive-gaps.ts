@@ -40,9 +40,23 @@ export function checkNoHiddenGap(
   backup: StoredBackup,
   reachedZxidOf: (group: number) => Zxid,
 ): void {
-  for (const group of groupsOf(backup))
-    if (reachedZxidOf(group) >= (hiddenGapIn(files, backup, group) ?? Infinity))
+  for (const group of groupsOf(backup)) {
+    const gapZxid = hasFileAfterEnd(files, backup, group)
+      ? gapIn(files, backup, group)?.zxid
+      : hiddenGapIn(files, backup, group)
+    if (reachedZxidOf(group) >= (gapZxid ?? Infinity))
       throw new BackupError('BACKUP_LOG_GAP', `A log file of ${backup.path} is missing.`)
+  }
+}
+
+/** If such a file begins an epoch, a replay reaches it whether or not the log has the manifest's last transaction. */
+function hasFileAfterEnd(
+  { disk }: RestoreFiles,
+  { path, manifest }: StoredBackup,
+  group: number,
+): boolean {
+  const logs = listLogs(disk, archivedLogDirectory(path, group))
+  return logs.some(({ zxid }) => zxid > manifest.ends[group]!)
 }
 
 /** Turns the error of a replay into one that names what the archive can still restore, if files are missing or damaged. */

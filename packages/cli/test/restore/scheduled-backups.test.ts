@@ -164,6 +164,30 @@ test('a leader change is in doubt only if no visible gap explains the missing fi
   assert.match(await restore(directory, ...afterChange), /lack a file/)
 })
 
+test("a log that has lost its end is refused, although a new leader's files follow", async () => {
+  const { manifest } = backupsIn(fixture).at(-1)!
+  const logFiles = {
+    0: { count: fs.readdirSync(join(copy().newest, 'version-2')).length, zxid: 7 },
+  }
+  const damages = [
+    (file: string) => fs.rmSync(file),
+    (file: string) => fs.truncateSync(file, logHeaderLength),
+  ]
+  for (const damage of damages) {
+    const { directory, newest, logs } = withLeaderChange()
+    fs.writeFileSync(join(newest, 'backup.json'), JSON.stringify({ ...manifest, logFiles }))
+    assert.equal(await restore(directory, '--to-time', at('56.589')), '5 in 1001')
+    assert.equal(await restore(directory), '5 in 1001')
+    damage(join(logs, 'log.7'))
+    const refusal = await restore(directory, '--to-time', at('56.589'))
+    assert.match(refusal, /missing or damaged after zxid 0x6.*BACKUP_LOG_GAP/)
+    assert.equal(await restore(directory), refusal)
+    const [, end] = /can restore \S+ to (\S+Z)\./.exec(refusal)!
+    assert.equal(await restore(directory, '--to-time', end), '3 in 1001')
+    assert.equal(await restore(directory, '--to-zxid', '0x6'), '4 in 1001')
+  }
+})
+
 test('the lone manifest of a failed backup is passed over, but not one that has offered a time', async () => {
   const { directory, newest } = copy()
   const { manifest } = backupsIn(newest)[0]
