@@ -54,6 +54,8 @@ export class EnsembleDeployment implements Deployment {
   readonly #survey: DamageSurvey
   /** The links that have got the reply to a reconfiguration in this event-loop iteration. */
   readonly #newlyHeld: HeldLink[] = []
+  /** The connections whose links have passed on their held output in this event-loop iteration. */
+  readonly #newlyReleased: ClientConnection[] = []
   #startTimer: Appointment | undefined
   #lookingSinceMs: number | undefined
 
@@ -141,6 +143,7 @@ export class EnsembleDeployment implements Deployment {
   /** The service goes first, so that the requests it resumes share this iteration's fsync and packets. */
   turnEnded(engine: Engine): void {
     this.#endTurnOfLinks()
+    if (this.#newlyReleased.length > 0) this.#resumeReleased()
     this.#terms.service?.turnEnded()
     engine.turnEnded()
     this.snapshots?.takeDue()
@@ -227,7 +230,10 @@ export class EnsembleDeployment implements Deployment {
         ? connection.link
         : new HeldLink(connection.link, {
             membershipWrites,
-            report: (report) => this.#terms.report(report),
+            released: () => {
+              this.#newlyReleased.push(connection)
+              this.#terms.requestTurnEnd()
+            },
           })
     connection.link = link
     link.hold()
@@ -237,6 +243,14 @@ export class EnsembleDeployment implements Deployment {
 
   #endTurnOfLinks(): void {
     while (this.#newlyHeld.length > 0) this.#newlyHeld.pop()!.turnEnded()
+  }
+
+  /** A socket that takes the released output at once does not report that it has drained. */
+  #resumeReleased(): void {
+    const { connectedService, options } = this.#terms
+    for (const connection of this.#newlyReleased.splice(0))
+      if (!connection.isClosed && connection.link.queuedBytes <= options.queuedReplyBytesMax)
+        connectedService?.drained(connection)
   }
 }
 

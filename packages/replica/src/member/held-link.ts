@@ -2,13 +2,13 @@
  * The link of a client that has reconfigured the ensemble. It delays the reply, later output and the close until the new membership is on
  * disk. A client that has the reply may shut down the removed servers, and a restart from the old files would then wait for them.
  */
-import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
+import type { PeerDriver } from '../composition/server-driver.ts'
 import type { ClientLink } from '../driver-port.ts'
 
-/** A client is disconnected if the replies that wait for the membership write exceed this size. */
-const heldBytesMax = 16 * 1_048_576
-
-type Driver = Pick<PeerDriver, 'membershipWrites'> & Pick<ServerDriver, 'report'>
+interface Driver extends Pick<PeerDriver, 'membershipWrites'> {
+  /** The link has passed on all the output that it held. It may call this from `write`. */
+  released(): void
+}
 
 /** It has no `certificateName`, because the handshake is over, and no `writeShared`, because all output is copied. */
 export class HeldLink implements ClientLink {
@@ -24,7 +24,6 @@ export class HeldLink implements ClientLink {
   /** The calls since `hold`, until the end of that event-loop iteration. */
   #early: (() => void)[] | undefined
   #heldBytes = 0
-  #isDisconnected = false
 
   constructor(link: ClientLink, driver: Driver) {
     this.remoteAddress = link.remoteAddress
@@ -37,8 +36,9 @@ export class HeldLink implements ClientLink {
     this.#driver = driver
   }
 
+  /** It includes the held output, so that the server stops reading requests when there is much. */
   get queuedBytes(): number {
-    return this.#link.queuedBytes
+    return this.#link.queuedBytes + this.#heldBytes
   }
 
   /** The reply to a reconfiguration is about to be sent. The engine may begin to write the membership only afterwards. */
@@ -55,12 +55,7 @@ export class HeldLink implements ClientLink {
   }
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.#isDisconnected) return true
     if (!this.#isHolding) return this.#link.write(bytes, start, end)
-    if (this.#heldBytes > heldBytesMax) {
-      this.#disconnect()
-      return true
-    }
     // Copy the bytes, because the caller's buffer may be many times larger.
     const copy = bytes.slice(start, end)
     this.#heldBytes += copy.length
@@ -68,6 +63,7 @@ export class HeldLink implements ClientLink {
       this.#heldBytes -= copy.length
       this.#isHolding = this.#heldBytes > 0 || this.#early !== undefined
       this.#link.write(copy, 0, copy.length)
+      if (this.#heldBytes === 0) this.#driver.released()
     })
     return true
   }
@@ -88,22 +84,9 @@ export class HeldLink implements ClientLink {
     this.#whenWritten(() => this.#link.destroy?.())
   }
 
-  #disconnect(): void {
-    this.#isDisconnected = true
-    this.#driver.report({
-      level: 'warn',
-      code: 'RECONFIG_REPLIES_EXCEEDED',
-      message: `${this.#heldBytes} bytes of replies to ${this.remoteAddress}:${this.remotePort} are waiting for its reconfiguration to be written to disk, which exceeds the limit of ${heldBytesMax}. Closing the connection.`,
-    })
-    this.#link.close()
-  }
-
   #whenWritten(run: () => void): void {
     if (!this.#isHolding) run()
     else if (this.#early !== undefined) this.#early.push(run)
-    else
-      this.#driver.membershipWrites.whenIdle(() => {
-        if (!this.#isDisconnected) run()
-      })
+    else this.#driver.membershipWrites.whenIdle(run)
   }
 }

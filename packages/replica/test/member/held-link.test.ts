@@ -79,20 +79,25 @@ for (const asked of ['leader', 'follower'] as const) {
   })
 }
 
-test('the output that waits after a held reconfig reply is bounded', () => {
-  const { leader, third } = established()
-  const client = leader.connectedClient()
-  const path = '/large'
-  create(client, path)
-  client.ask(OpCode.setData, setDataRequest, { path, data: new Uint8Array(1_000_000), version: -1 })
-  const release = holdFiles(leader)
-  remove(client, third)
-  for (let i = 0; i < 20; i++) client.send(OpCode.getData, pathWatchRequest, { path, watch: false })
-  assert.ok(client.isClosed)
-  assert.ok(leader.reports.some(({ code }) => code === 'RECONFIG_REPLIES_EXCEEDED'))
-  release()
-  assert.deepEqual(client.takeReplies(), [])
-})
+for (const asked of ['leader', 'follower'] as const)
+  test(`the ${asked} delays large reads after a held reconfig reply, and then answers all`, () => {
+    const { world, third, ...machines } = established()
+    const client = machines[asked].connectedClient()
+    const path = '/large'
+    const data = new Uint8Array(1_000_000)
+    create(client, path)
+    client.ask(OpCode.setData, setDataRequest, { path, data, version: -1 })
+    const release = holdFiles(machines[asked])
+    remove(client, third)
+    for (let i = 0; i < 40; i++)
+      client.send(OpCode.getData, pathWatchRequest, { path, watch: false })
+    world.run(100)
+    assert.deepEqual([client.takeReplies(), client.isPaused], [[], true])
+    release()
+    world.run(100)
+    assert.deepEqual(client.takeErrors(), Array(41).fill(ErrorCode.Ok))
+    assert.equal(client.isClosed, false)
+  })
 
 test('a client that has reconfigured and then reads nothing has its output discarded', (t) => {
   const { world, leader, third } = established({ queuedBytesMax: 1_000 })
