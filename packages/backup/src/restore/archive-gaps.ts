@@ -12,7 +12,7 @@ import { LogFileReader } from '@quorate/log/txn-log/log-file-reader'
 import { isSuccessor } from '@quorate/log/txn-log/log-format'
 import { formatZxid, type Zxid } from '@quorate/protocol/txn/zxid'
 import { archivedTxns, groupsOf } from './archived-log.ts'
-import { describeRanges } from './restorable-times.ts'
+import { describeRanges, timeRangesOf } from './restorable-times.ts'
 import type { RestoreFiles } from './restore-ports.ts'
 
 /** The last transaction up to which a group's log is known to be complete, if it is before the end that the manifest records. */
@@ -71,7 +71,11 @@ export function explainGap(
   if (gap === undefined) return error
   // A replay ends only at a transaction that is later than the requested time.
   const intact = { path, manifest: { ...manifest, untilMs: gap.timeMs - 1 } }
-  const ranges = describeRanges(all.map((each) => (each === backup ? intact : each)))
+  const usable = all.map((each) => (each === backup ? intact : each))
+  const advice =
+    timeRangesOf(usable).length === 0
+      ? 'Name'
+      : `The backups can restore ${describeRanges(usable)}. Pass such a time with --to-time, or name`
   const place = `after zxid 0x${formatZxid(gap.zxid)}`
   const problem = gap.isHidden
     ? `lack a file, which may belong at the leader change ${place}`
@@ -81,7 +85,7 @@ export function explainGap(
     : ''
   return new BackupError(
     'BACKUP_LOG_GAP',
-    `The logs in ${gap.directory} ${problem}. The backups can restore ${ranges}. Pass such a time with --to-time, or name the snapshot file in ${path} to restore it without logs.${override}`,
+    `The logs in ${gap.directory} ${problem}. ${advice} the snapshot file in ${path} to restore it without logs.${override}`,
     { cause: error },
   )
 }

@@ -110,6 +110,12 @@ test('a missing or damaged log is refused with the range that is left', async ()
   }
 })
 
+test('a refusal does not advise --to-time if no time is left', async () => {
+  const { newest } = copy()
+  fs.rmSync(join(newest, 'version-2'), { recursive: true })
+  assert.match(await restore(newest), /damaged after zxid \w+\. Name the snapshot file/)
+})
+
 /** A copy whose newest backup has three more log files, of one transaction each, after a leader change that follows zxid 7. */
 function withLeaderChange(): { directory: string; newest: string; logs: string } {
   const { directory, newest } = copy()
