@@ -95,7 +95,7 @@ export class SessionWatches {
         path,
         [...next].toSorted((a, b) => a - b),
       )
-    for (const kind of oneShotKindsByEvent.get(event) ?? []) this.byKind[kind].delete(path)
+    for (const kind of oneShotKindsByEvent.get(event) ?? []) this.#useUp(kind, path, found)
     return found
   }
 
@@ -121,6 +121,15 @@ export class SessionWatches {
           oneShotKindsByEvent.get(change.event)!.includes(kind) &&
           rights.mayWithhold(change),
       )
+  }
+
+  /** An event that grants have held back leaves the server's watch in place, if that was set again after the change. */
+  #useUp(kind: WatchKind, path: string, reported: readonly Change[]): void {
+    const watches = this.byKind[kind]
+    const setAt = watches.get(path)?.setAt ?? -1
+    if (reported.some((change) => change.index <= setAt && this.#rights?.mayWithhold(change)))
+      watches.set(path, { mayAfter: setAt, mustAfter: Infinity })
+    else watches.delete(path)
   }
 
   /** Whether some watch must, or may, report the change. */
