@@ -1,5 +1,5 @@
 /**
- * Detects that a learner's leader has been silent for too long.
+ * Detects that a learner's leader, or the source of a fetched history, has been silent for too long.
  *
  * 1. Each complete packet counts as contact. If none has arrived since the last check, partial bytes count, because a large packet may take
  *    long to arrive.
@@ -22,6 +22,9 @@ type SilenceOptions = Pick<
  * heartbeats in both directions.
  */
 export type LeaderPhase = 'starting' | 'serving' | 'pinging-steadily' | 'beating'
+
+/** A stalled transfer that has delivered more than this is worth waiting for until initLimit. */
+export const cheapRestartBytesMax = 1_048_576
 
 /** Unless a limit is configured, a learner leaves a leader without heartbeats when it misses the third ping in a row. */
 const steadyPingsTicks = 1.5
@@ -90,9 +93,9 @@ export class LeaderSilence {
   }
 
   /** @param beat called whenever this learner's own heartbeat is due, which shares the timer */
-  start(beat: () => void): void {
+  start(beat?: () => void): void {
     this.#parts.life.every(this.#intervalMs, () => {
-      beat()
+      beat?.()
       this.#check()
     })
   }

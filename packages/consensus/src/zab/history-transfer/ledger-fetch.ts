@@ -6,6 +6,7 @@
  * 1. The fetched (currentEpoch, last zxid) is the one that the learner reported, which is greater than this server's.
  * 2. The snapshot is durable first, then the configuration, then currentEpoch, as in any synchronisation.
  * 3. Nothing is acknowledged or committed. The role ends afterwards, and the server votes with its new ledger.
+ * 4. A transfer that stalls early is given up as soon as a learner would give up its synchronisation.
  */
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
@@ -17,6 +18,8 @@ import type { Membership } from '../../quorum/membership.ts'
 import { parseMembership } from '../../quorum/parse-membership.ts'
 import { LearnedState } from '../learner/learned-state.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
+import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
+import { cheapRestartBytesMax, LeaderSilence } from '../../parts/liveness/leader-silence.ts'
 import { establishedLimits, type ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import { rivalReason } from '../../parts/peers/rival-gate.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
@@ -41,22 +44,36 @@ export interface LedgerFetchParts {
 export class LedgerFetch {
   readonly #parts: LedgerFetchParts
   readonly #state: LearnedState
+  readonly #silence: LeaderSilence
   #hasSnapshot = false
+  /** No input is read, because this server waits for its disk. */
+  #isHeld = false
 
   constructor(parts: LedgerFetchParts) {
     this.#parts = parts
+    const { role, life } = parts
     const { channel } = parts.source.handler
-    this.#state = new LearnedState(parts.role, {
+    this.#silence = new LeaderSilence({
+      life,
+      clock: role.ports.clock,
+      options: role.options,
+      leader: () =>
+        channel.receivedBytes > cheapRestartBytesMax ? 'starting' : 'pinging-steadily',
+      receivedBytes: () => channel.receivedBytes,
+      isInputPaused: () => this.#isHeld,
+      timedOut: (limitMs) => this.#fail(`received nothing from it for ${limitMs} ms`),
+    })
+    this.#state = new LearnedState(role, {
       busy: (operation, then) => {
-        channel.hold()
-        parts.life.run(operation, () => {
+        this.#hold()
+        life.run(operation, () => {
           parts.progressed()
           then()
-          channel.release()
+          this.#release()
         })
       },
-      hold: () => channel.hold(),
-      release: () => channel.release(),
+      hold: () => this.#hold(),
+      release: () => this.#release(),
       reconnect: () => this.#fail('the snapshot is incomplete'),
       broken: (_code, reason) => this.#fail(reason),
       keepAlive: parts.progressed,
@@ -82,6 +99,7 @@ export class LedgerFetch {
     handler.channel.limit(establishedLimits)
     handler.channel.send(PacketType.fetchLedger, -1)
     this.#parts.progressed()
+    if (handler.hasHeartbeats && offersHeartbeats(role.options)) this.#silence.start()
   }
 
   packetReceived({ type, zxid, bytes, start, end }: ReceivedPacket): void {
@@ -109,10 +127,21 @@ export class LedgerFetch {
     this.#fail(reason)
   }
 
+  #hold(): void {
+    this.#isHeld = true
+    this.#parts.source.handler.channel.hold()
+  }
+
+  #release(): void {
+    this.#isHeld = false
+    this.#silence.restart()
+    this.#parts.source.handler.channel.release()
+  }
+
   #finish(membershipText: string): void {
     const { role, life, source, ended } = this.#parts
     if (role.options.reconfigEnabled && !this.#adoptLastSeen(membershipText)) return
-    source.handler.channel.hold()
+    this.#hold()
     life.run(
       (done) => role.ports.ledger.writeEpoch('currentEpoch', source.currentEpoch, done),
       () => ended('HISTORY_FETCHED', `fetched the history of server ${source.handler.serverId}`),

@@ -22,7 +22,7 @@ import { LedgerPackets } from './ledger-packets.ts'
 import { LeaderConnection } from './leader-connection.ts'
 import { LearnedEpoch } from './learned-epoch.ts'
 import { busyHeartbeat, offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
-import type { LeaderPhase } from '../../parts/liveness/leader-silence.ts'
+import { cheapRestartBytesMax, type LeaderPhase } from '../../parts/liveness/leader-silence.ts'
 import { applyTail } from '../../parts/log/log-tail.ts'
 import { LearnedLedger } from './learned-ledger.ts'
 import { LearnedMembership } from './learned-membership.ts'
@@ -46,9 +46,6 @@ import type { RoleParts } from '../role-parts.ts'
 import type { LearnerView } from '../../engine/engine.ts'
 
 type Phase = 'connecting' | 'awaits-epoch' | 'awaits-sync' | 'synchronising' | 'in-sync' | 'serving'
-
-/** A stalled synchronisation that has received more than this is worth waiting for until initLimit. */
-const cheapRestartBytesMax = 1_048_576
 
 export class Learner implements ChannelOwner {
   readonly #parts: RoleParts

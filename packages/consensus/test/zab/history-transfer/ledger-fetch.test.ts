@@ -11,10 +11,10 @@ import { acceptEpoch, follow, introduce, RoleFixture, snapshotOf } from '../role
 const ahead = { id: 2, lastZxid: z12, epoch: 2, capabilities: PeerCapability.sendsLedger }
 const pending = membershipOf({ voters: [1, 2], version: z12 })
 
-function fetching(reconfigEnabled = true) {
+function fetching(reconfigEnabled = true, capabilities: number = ahead.capabilities) {
   const fixture = new RoleFixture({ disk: diskAt11, options: { reconfigEnabled } })
   const leader = fixture.lead()
-  const source = follow(fixture, leader, ahead)
+  const source = follow(fixture, leader, { ...ahead, capabilities })
   fixture.runUntil(() => source.packets.includes('FETCHLEDGER'))
   assert.deepEqual([fixture.nowMs, leader.progress], [200, 'transfer'])
   const snap = () => {
@@ -41,7 +41,7 @@ for (const reconfigEnabled of [true, false])
     assert.deepEqual(late.packets, ['LEADERINFO 3:0'])
   })
 
-test('each step of a fetch may take initLimit', () => {
+test('each step of a fetch from a voter without heartbeats may take initLimit', () => {
   const { fixture, source, finish } = fetching()
   const stream = snapshotOf([z11, z12])
   for (const step of [
@@ -57,6 +57,48 @@ test('each step of a fetch may take initLimit', () => {
   }
   assert.equal(fixture.end?.code, 'HISTORY_FETCHED')
   assert.equal(fixture.memberships.lastSeen, fixture.memberships.committed)
+})
+
+const beating = PeerCapability.sendsLedger | PeerCapability.heartbeats
+const chunkBytes = 50_000
+
+for (const [when, sentBytes, limitMs] of [
+  ['before its snapshot', 0, 300],
+  ['early in its snapshot', chunkBytes, 300],
+  ['after more than 1 MiB', 1_100_000, 2_000],
+] as const)
+  test(`a fetch that stalls ${when} is given up after ${limitMs} ms`, () => {
+    const { fixture, source } = fetching(true, beating)
+    const stream = snapshotOf(Array.from({ length: 30_000 }, (_, at) => z11 + at))
+    assert.ok(stream.length > sentBytes)
+    if (sentBytes > 0) source.send(PacketType.snap, z12)
+    for (let at = 0; at < sentBytes; at += chunkBytes)
+      source.sendRaw(stream.subarray(at, at + chunkBytes))
+    fixture.run(limitMs - 1)
+    assert.equal(fixture.end, undefined)
+    fixture.run(201)
+    assert.notEqual(fixture.end, undefined)
+    assert.deepEqual([fixture.ledger.lastZxid, fixture.ledger.currentEpoch], [z11, 1])
+  })
+
+test('a fetch waits for a late snapshot, a slow link and its own slow disk', () => {
+  const { fixture, source, finish } = fetching(true, beating)
+  for (let count = 0; count < 10; count++) {
+    fixture.run(100)
+    source.send(PacketType.ping, -1)
+  }
+  source.send(PacketType.snap, z12)
+  for (const byte of snapshotOf([z11, z12])) {
+    fixture.run(250)
+    source.sendRaw(Uint8Array.of(byte))
+  }
+  fixture.run(1_900)
+  fixture.complete()
+  fixture.run(250)
+  finish()
+  fixture.run(1_900)
+  fixture.complete()
+  assert.equal(fixture.end?.code, 'HISTORY_FETCHED')
 })
 
 const failures: Record<string, (it: ReturnType<typeof fetching>) => unknown> = {
