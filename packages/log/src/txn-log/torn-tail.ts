@@ -83,13 +83,13 @@ export function classifyTail(broken: BrokenRecord): LogTail {
   const next = findRecord(broken, { from: offsetAfterBroken(broken, dataEnd), dataEnd })
   const isTooLong = dataEnd - offset > unsyncedBytesMax
   if (next < 0) {
-    const isCorrupt = isWritten(broken) || (!isTooLong && isBitFlipped(broken, dataEnd))
+    const isCorrupt = isWritten(broken) || (!isTooLong && isBitFlippedBefore(broken, dataEnd))
     const corruption = isCorrupt && { corruptAfter: broken.lastZxid }
     return { ...tail, kind: 'torn', reason, isUnexplained: isTooLong || isCorrupt, ...corruption }
   }
   codeProbe('log.record-follows-broken-one')
   assertInvariant(offset < next && next < dataEnd, 'the next record is within the tail', next)
-  const isUnexplained = isTooLong || isWritten(broken) || isBitFlipped(broken, next)
+  const isUnexplained = isTooLong || isWritten(broken) || isBitFlippedBefore(broken, next)
   const follows = `${reason}, and a complete record follows at byte ${next}`
   return !isUnexplained && hasLostSector(broken, next)
     ? {
@@ -251,12 +251,28 @@ function isWritten(broken: BrokenRecord): boolean {
   return (hasHead ? bytes[0] !== 0 : bytes[0] === endMarker) && !hasLostSector(broken, end)
 }
 
-/** Whether the broken record, taken to extend to the next one, is intact except for one bit in its payload, checksum or framing. */
-function isBitFlipped({ file, offset }: BrokenRecord, nextRecord: number): boolean {
-  const record = new Uint8Array(nextRecord - offset)
-  file.read(record, 0, record.length, offset)
+/**
+ * Whether the broken record is intact except for one bit, and ends at `limit` or earlier. It ends earlier if the remains of a torn write
+ * follow it. Its length then says where, unless the flipped bit is in the length.
+ */
+function isBitFlippedBefore({ file, offset }: BrokenRecord, limit: number): boolean {
+  const bytes = new Uint8Array(limit - offset)
+  if (bytes.length <= frameLength) return false
+  file.read(bytes, 0, bytes.length, offset)
+  if (isBitFlipped(bytes, offset)) return true
+  const stored = readInt32(bytes, 8)
+  const lengths = [stored, ...Array.from({ length: 32 }, (_, bit) => stored ^ (1 << bit))]
+  return lengths.some((length) => {
+    const span = frameLength + length
+    // The last byte of a record is never zero, so a zero there was not written.
+    if (length < txnHeaderLength || span >= bytes.length || bytes[span - 1] === 0) return false
+    return isBitFlipped(bytes.subarray(0, span), offset)
+  })
+}
+
+/** Whether this record, which starts at `offset` in its file, is intact except for one bit in its payload, checksum or framing. */
+function isBitFlipped(record: Uint8Array, offset: number): boolean {
   const end = record.length - 1
-  if (end <= frameStartLength) return false
   const stored = readUint32(record, 4)
   const found = adler32(1, record, frameStartLength, end)
   const flipped = (stored ^ found) >>> 0

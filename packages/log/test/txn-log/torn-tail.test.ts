@@ -101,3 +101,31 @@ test('in a record with a sector of zeros, exactly the changes of one bit are dam
     }
   }
 })
+
+const tornWrites: [name: string, verdict: string, parts: Uint8Array[]][] = [
+  ['the start of a record', 'corrupt', [record(3).subarray(0, 13)]],
+  ['a lost sector and a record', 'damaged', [zeros(1_200), record(4)]],
+]
+
+for (const [name, verdict, following] of tornWrites) {
+  test(`a flipped bit in a record is noticed although ${name} follows`, () => {
+    for (const intact of [record(2), sparse(4)])
+      for (const at of [...range(0, 50), intact.length - 1])
+        for (const bit of range(0, 7)) {
+          const tail = tailOf([intact.with(at, intact[at] ^ (1 << bit)), ...following])
+          const found = tail.kind === 'damaged' ? 'damaged' : verdictOf(tail)
+          assert.equal(found, verdict, `bit ${bit} of byte ${at} in ${intact.length} bytes`)
+        }
+  })
+
+  test(`a record that has lost a sector is torn although ${name} follows`, () => {
+    // The last sector of the first one has only its end marker.
+    for (const intact of [record(2, 1_025), record(2, 1_500), sparse(4)])
+      for (const at of [0, 512, 1_024].filter((it) =>
+        intact.subarray(it, it + 512).some(Boolean),
+      )) {
+        const tail = tailOf([intact.slice().fill(0, at, at + 512), ...following])
+        assert.equal(verdictOf(tail), 'torn', `the sector at ${at} of ${intact.length} bytes`)
+      }
+  })
+}
