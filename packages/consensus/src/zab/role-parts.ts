@@ -19,6 +19,8 @@ export interface RoleParts {
   readonly rivals: RivalGate
   /** A leader's new epoch must be higher than this, whichever learners report to it. */
   readonly epochHeard: number
+  /** How many fetches of a ledger have failed since this server last served. */
+  readonly failedFetchCount: number
   /** Absent in a shadow, which takes no part in elections. */
   readonly winner?: {
     /** The last zxid of the ledger that a server last voted for. */

@@ -90,6 +90,7 @@ export class ZabEngine {
   #transfer: TransferWatch | undefined
   /** The highest epoch that a voter had accepted when this server led a lower one. */
   #epochHeard = 0
+  #failedFetchCount = 0
   /** The last epoch in which this server was a learner, and the servers that served it. */
   #served = { epoch: 0, peerIds: new Set<number>() }
 
@@ -408,6 +409,7 @@ export class ZabEngine {
       grants: this.#grants,
       rivals: this.#rivals,
       epochHeard: this.#epochHeard,
+      failedFetchCount: this.#failedFetchCount,
       winner: {
         votedZxidOf: (serverId) => this.#votedZxidById.get(serverId),
         standing: () => this.#election.winnerStanding,
@@ -426,6 +428,7 @@ export class ZabEngine {
         this.#avoidance.served()
         this.#rivals.termStarted()
         this.#reachLimit.exceededCount = 0
+        this.#failedFetchCount = 0
         this.#newerLeader.termStarted(epoch)
         this.#election.setPeerEpoch(epoch)
         if (this.#role instanceof Leader) this.#announceLater(this.#role)
@@ -491,6 +494,7 @@ export class ZabEngine {
       message: `stopped ${this.#state}: ${end.reason}`,
     })
     this.#avoidFailedLeader()
+    if (end.code === 'HISTORY_FETCH_FAILED') this.#failedFetchCount++
     if (end.code === 'LEADER_SILENT') this.#election.suspect(this.#leaderId)
     const { serverId: ownId, observerElectionDelayMs } = this.#options
     const lookDelayMs =

@@ -42,6 +42,7 @@ export class ZabShadow extends VotelessEngine implements Engine {
       grants: new GrantGate(ports, window),
       rivals: new RivalGate(options, ports, ports.ledger),
       epochHeard: 0,
+      failedFetchCount: 0,
       ended: (end) => {
         this.lastEnd = end
         this.stop(() => {})

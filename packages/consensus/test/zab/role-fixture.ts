@@ -39,6 +39,7 @@ export interface RoleFixtureOptions {
   readonly observers?: readonly number[]
   /** Without it, the server is like Apache ZooKeeper, which cannot enforce grants. */
   readonly enforcesGrants?: () => boolean
+  readonly failedFetchCount?: number
 }
 
 /** Runs an event with the assertions that only the simulator checks. */
@@ -149,6 +150,7 @@ export class RoleFixture extends VirtualTime {
       window: this.window,
       logSync: this.logSync,
       epochHeard: 0,
+      failedFetchCount: fixture.failedFetchCount ?? 0,
       ended: (end) => {
         assert.equal(this.end, undefined, 'a role ends once')
         this.end = end

@@ -6,7 +6,7 @@
  * 1. The fetched (currentEpoch, last zxid) is the one that the learner reported, which is greater than this server's.
  * 2. The snapshot is durable first, then the configuration, then currentEpoch, as in any synchronisation.
  * 3. Nothing is acknowledged or committed. The role ends afterwards, and the server votes with its new ledger.
- * 4. A transfer that stalls early is given up as soon as a learner would give up its synchronisation.
+ * 4. A transfer that stalls early is given up as soon as a learner would give up its synchronisation, unless that has not helped.
  */
 import { PacketType } from '@quorate/protocol/peer/quorum-packet'
 import { assertInvariant } from '@quorate/protocol/platform/invariant'
@@ -24,6 +24,9 @@ import { establishedLimits, type ReceivedPacket } from '../../parts/peers/packet
 import { rivalReason } from '../../parts/peers/rival-gate.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
+
+/** After this many failures, the source may be one that always pauses, so a fetch gets all of initLimit. */
+const impatientFetchesMax = 3
 
 /** A voter whose ledger is ahead of the prospective leader's, as its ACKEPOCH reported it. */
 export interface LedgerSource {
@@ -99,7 +102,8 @@ export class LedgerFetch {
     handler.channel.limit(establishedLimits)
     handler.channel.send(PacketType.fetchLedger, -1)
     this.#parts.progressed()
-    if (handler.hasHeartbeats && offersHeartbeats(role.options)) this.#silence.start()
+    const isSteady = handler.hasHeartbeats && offersHeartbeats(role.options)
+    if (isSteady && role.failedFetchCount < impatientFetchesMax) this.#silence.start()
   }
 
   packetReceived({ type, zxid, bytes, start, end }: ReceivedPacket): void {

@@ -169,9 +169,10 @@ export class Learner implements ChannelOwner {
 
   /**
    * The elected leader has started a new election. Stop waiting for its epoch: it keeps the connection open in case it wins, but may need
-   * this server's vote to win. Afterwards it closes the connection, but that goes unnoticed if the synchronisation has stalled.
+   * this server's vote to win. Afterwards it closes the connection, but that goes unnoticed if a transfer has stalled.
    */
   leaderLeft(): void {
+    if (this.#sender !== undefined) return this.channelClosed('it has started a new election')
     if (this.#connection.isAtMaster || (this.#hasEpoch && !this.#isEarlyInSync)) return
     codeProbe('zab.elected-leader-left')
     this.#end('LEADER_LEFT', `server ${this.#leaderId} has started a new election`)

@@ -11,8 +11,16 @@ import { acceptEpoch, follow, introduce, RoleFixture, snapshotOf } from '../role
 const ahead = { id: 2, lastZxid: z12, epoch: 2, capabilities: PeerCapability.sendsLedger }
 const pending = membershipOf({ voters: [1, 2], version: z12 })
 
-function fetching(reconfigEnabled = true, capabilities: number = ahead.capabilities) {
-  const fixture = new RoleFixture({ disk: diskAt11, options: { reconfigEnabled } })
+function fetching({
+  reconfigEnabled = true,
+  capabilities = ahead.capabilities,
+  failedFetchCount = 0,
+} = {}) {
+  const fixture = new RoleFixture({
+    disk: diskAt11,
+    options: { reconfigEnabled },
+    failedFetchCount,
+  })
   const leader = fixture.lead()
   const source = follow(fixture, leader, { ...ahead, capabilities })
   fixture.runUntil(() => source.packets.includes('FETCHLEDGER'))
@@ -28,7 +36,7 @@ function fetching(reconfigEnabled = true, capabilities: number = ahead.capabilit
 
 for (const reconfigEnabled of [true, false])
   test(`a fetched history is stored before its epoch, and nothing interrupts it (reconfigEnabled=${reconfigEnabled})`, () => {
-    const { fixture, leader, source, snap, finish } = fetching(reconfigEnabled)
+    const { fixture, leader, source, snap, finish } = fetching({ reconfigEnabled })
     leader.voterLeft(3, false)
     const late = follow(fixture, leader, { id: 3, lastZxid: z11, epoch: 1 })
     snap()
@@ -62,13 +70,15 @@ test('each step of a fetch from a voter without heartbeats may take initLimit', 
 const beating = PeerCapability.sendsLedger | PeerCapability.heartbeats
 const chunkBytes = 50_000
 
-for (const [when, sentBytes, limitMs] of [
+for (const [when, sentBytes, limitMs, failedFetchCount = 0] of [
   ['before its snapshot', 0, 300],
   ['early in its snapshot', chunkBytes, 300],
   ['after more than 1 MiB', 1_100_000, 2_000],
+  ['after two others have failed', chunkBytes, 300, 2],
+  ['after three others have failed', chunkBytes, 2_000, 3],
 ] as const)
   test(`a fetch that stalls ${when} is given up after ${limitMs} ms`, () => {
-    const { fixture, source } = fetching(true, beating)
+    const { fixture, source } = fetching({ capabilities: beating, failedFetchCount })
     const stream = snapshotOf(Array.from({ length: 30_000 }, (_, at) => z11 + at))
     assert.ok(stream.length > sentBytes)
     if (sentBytes > 0) source.send(PacketType.snap, z12)
@@ -82,7 +92,7 @@ for (const [when, sentBytes, limitMs] of [
   })
 
 test('a fetch waits for a late snapshot, a slow link and its own slow disk', () => {
-  const { fixture, source, finish } = fetching(true, beating)
+  const { fixture, source, finish } = fetching({ capabilities: beating })
   for (let count = 0; count < 10; count++) {
     fixture.run(100)
     source.send(PacketType.ping, -1)
@@ -234,6 +244,14 @@ for (const isOpen of [false, true])
       ['LEADER_LOST', isOpen ? ['opened', 'closed'] : []],
     )
   })
+
+test('a learner stops sending its history when the elected server starts a new election', () => {
+  const { fixture, leader } = sending()
+  leader.queuedBytes = 2 ** 30
+  fixture.completeAll()
+  fixture.leaderLeft()
+  assert.deepEqual([fixture.end?.code, fixture.images], ['LEADER_LOST', ['opened', 'closed']])
+})
 
 test('a learner that sends its history accepts no synchronisation', () => {
   const { fixture, leader } = sending()
