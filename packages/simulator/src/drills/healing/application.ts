@@ -105,6 +105,9 @@ export class Application extends ApplicationProcess {
       ownPath: `${path}/${id}`,
       next,
       due: () => this.#rest().then(() => demand.raised),
+      giveWay: async () => {
+        while (demand.awaitsOnlyOthers(id)) await this.#rest()
+      },
       until,
       job: (grant, node) => this.#job(shared, grant, node),
       keeps: (kept) => this.parts.world.observe({ type: 'nodesKept', client: id, path: kept }),

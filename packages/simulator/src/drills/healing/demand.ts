@@ -14,6 +14,11 @@ export class Demand {
     return this.#raised.promise
   }
 
+  /** Whether other applications have yet to use the recipe, but not this one. */
+  awaitsOnlyOthers(id: string): boolean {
+    return !this.isMet && !this.#waitingIds.has(id)
+  }
+
   raise(ids: readonly string[]): void {
     this.round++
     for (const id of ids) this.#waitingIds.add(id)

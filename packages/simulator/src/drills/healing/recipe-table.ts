@@ -17,6 +17,8 @@ export interface Context {
   readonly next: () => number
   /** Waits until the recipe is due to be used. */
   readonly due: () => Promise<void>
+  /** If this application has used the recipe since it was due, waits until all others have. */
+  readonly giveWay: () => Promise<void>
   /** Once the recipe is due, repeats the call until it gives anything but false. It gets a client that is never partitioned. */
   readonly until: (call: (other: ZooKeeper) => unknown) => Promise<void>
   /** Works until the recipe is due or the grant is lost, and then takes a while to stop. `path` is the grant's ephemeral node. */
@@ -280,9 +282,11 @@ const openByName: Readonly<Record<string, Recipe['open']>> = {
       await barrier.leave()
     }
   },
-  firing({ zk, path, next, due, job }) {
+  firing({ zk, path, next, due, giveWay, job }) {
     const firings = recipes.oncePerFiring(zk, path, { noOverlap: true })
     return async () => {
+      // An overlapping firing is skipped, not queued, so one application could win every time.
+      await giveWay()
       while (!(await firings.run(next(), ({ lock }) => job(lock!, lock!.path)))) await due()
     }
   },
