@@ -253,7 +253,7 @@ function isWritten(broken: BrokenRecord): boolean {
 
 /**
  * Whether the broken record is intact except for one bit, and ends at `limit` or earlier. It ends earlier if the remains of a torn write
- * follow it. Its length then says where, unless the flipped bit is in the length.
+ * follow it. Its checksum must then match exactly, because the lost sectors of a sparse value can change it as a flipped bit does.
  */
 function isBitFlippedBefore({ file, offset }: BrokenRecord, limit: number): boolean {
   const bytes = new Uint8Array(limit - offset)
@@ -266,7 +266,7 @@ function isBitFlippedBefore({ file, offset }: BrokenRecord, limit: number): bool
     const span = frameLength + length
     // The last byte of a record is never zero, so a zero there was not written.
     if (length < txnHeaderLength || span >= bytes.length || bytes[span - 1] === 0) return false
-    return isBitFlipped(bytes.subarray(0, span), offset)
+    return adler32(1, bytes, frameStartLength, span - 1) === readUint32(bytes, 4)
   })
 }
 

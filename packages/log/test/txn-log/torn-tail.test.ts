@@ -109,10 +109,13 @@ const tornWrites: [name: string, verdict: string, parts: Uint8Array[]][] = [
 
 for (const [name, verdict, following] of tornWrites) {
   test(`a flipped bit in a record is noticed although ${name} follows`, () => {
-    for (const intact of [record(2), sparse(4)])
-      for (const at of [...range(0, 50), intact.length - 1])
+    for (const [intact, offsets] of [
+      [record(2), range(0, 199)],
+      [sparse(4), [...range(0, 3), ...range(8, 11), -1]],
+    ] as const)
+      for (const at of offsets)
         for (const bit of range(0, 7)) {
-          const tail = tailOf([intact.with(at, intact[at] ^ (1 << bit)), ...following])
+          const tail = tailOf([intact.with(at, intact.at(at)! ^ (1 << bit)), ...following])
           const found = tail.kind === 'damaged' ? 'damaged' : verdictOf(tail)
           assert.equal(found, verdict, `bit ${bit} of byte ${at} in ${intact.length} bytes`)
         }
@@ -129,3 +132,9 @@ for (const [name, verdict, following] of tornWrites) {
       }
   })
 }
+
+test('lost sectors that change a checksum as one bit would are torn if the start of a record follows', () => {
+  const intact = framed(createTxn(2, zeros(3_000).with(700, 1).with(1_500, 1).with(2_300, 1)))
+  const torn = intact.fill(0, 512, 1_024).fill(0, 2_048, 2_560)
+  assert.equal(verdictOf(tailOf([torn, record(3).subarray(0, 30)])), 'torn')
+})
