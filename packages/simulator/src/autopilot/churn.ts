@@ -58,6 +58,8 @@ export class Churn {
       server.switchOn()
     }
     this.#away.clear()
+    // A late restart after a crash is an outage too, and would use up the time that the liveness checker allows.
+    for (const server of this.#ensemble.running) server.start()
     this.#replenish()
   }
 
