@@ -90,3 +90,34 @@ test('an ordinary failover avoids no server', () => {
   }
   assert.ok(!world.hasReported('LEADER_AVOIDED'))
 })
+
+test('a source that always pauses is waited for after three failed fetches, counted since the last term', () => {
+  const { world, servers } = ensembleOf([1, 3, 3])
+  const running = [servers[0], servers[2]]
+  world.brokenQuorumPorts.set(3, 'refuses')
+  const countOf = (code: string) => world.reports.filter((it) => it.code === code).length
+  const serveWithPauses = () => {
+    for (const server of running) if (!server.isUp) server.start()
+    world.reports.length = 0
+    while (!world.hasReported('HISTORY_FETCHED')) {
+      const startedCount = countOf('HISTORY_FETCHING')
+      world.runUntil(() => countOf('HISTORY_FETCHING') > startedCount, 30_000)
+      assert.ok(startedCount < 4)
+      world.hold(3, 1)
+      world.run(1_000)
+      world.release(3, 1)
+      world.run(50)
+    }
+    world.runUntilServing(running)
+  }
+  serveWithPauses()
+  assert.equal(countOf('HISTORY_FETCH_FAILED'), 3)
+
+  // Server 3 comes back with a later history, while server 1 keeps running.
+  const source = servers[2]
+  const epoch = source.ledger.currentEpoch + 1
+  source.crash()
+  source.ledger.plant({ acceptedEpoch: epoch, currentEpoch: epoch })
+  serveWithPauses()
+  assert.equal(countOf('HISTORY_FETCH_FAILED'), 3)
+})

@@ -109,6 +109,10 @@ export class PacketChannel implements PeerLinkListener {
     return this.#receivedBytes
   }
 
+  get isHeld(): boolean {
+    return this.#isHeld
+  }
+
   send(
     type: number,
     zxid: Zxid,

@@ -49,8 +49,6 @@ export class LedgerFetch {
   readonly #state: LearnedState
   readonly #silence: LeaderSilence
   #hasSnapshot = false
-  /** No input is read, because this server waits for its disk. */
-  #isHeld = false
 
   constructor(parts: LedgerFetchParts) {
     this.#parts = parts
@@ -63,19 +61,19 @@ export class LedgerFetch {
       leader: () =>
         channel.receivedBytes > cheapRestartBytesMax ? 'starting' : 'pinging-steadily',
       receivedBytes: () => channel.receivedBytes,
-      isInputPaused: () => this.#isHeld,
+      isInputPaused: () => channel.isHeld,
       timedOut: (limitMs) => this.#fail(`received nothing from it for ${limitMs} ms`),
     })
     this.#state = new LearnedState(role, {
       busy: (operation, then) => {
-        this.#hold()
+        channel.hold()
         life.run(operation, () => {
           parts.progressed()
           then()
           this.#release()
         })
       },
-      hold: () => this.#hold(),
+      hold: () => channel.hold(),
       release: () => this.#release(),
       reconnect: () => this.#fail('the snapshot is incomplete'),
       broken: (_code, reason) => this.#fail(reason),
@@ -131,13 +129,7 @@ export class LedgerFetch {
     this.#fail(reason)
   }
 
-  #hold(): void {
-    this.#isHeld = true
-    this.#parts.source.handler.channel.hold()
-  }
-
   #release(): void {
-    this.#isHeld = false
     this.#silence.restart()
     this.#parts.source.handler.channel.release()
   }
@@ -145,7 +137,7 @@ export class LedgerFetch {
   #finish(membershipText: string): void {
     const { role, life, source, ended } = this.#parts
     if (role.options.reconfigEnabled && !this.#adoptLastSeen(membershipText)) return
-    this.#hold()
+    source.handler.channel.hold()
     life.run(
       (done) => role.ports.ledger.writeEpoch('currentEpoch', source.currentEpoch, done),
       () => ended('HISTORY_FETCHED', `fetched the history of server ${source.handler.serverId}`),
