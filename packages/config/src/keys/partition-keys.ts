@@ -54,7 +54,7 @@ export const partitionKeys: readonly ConfigKey[] = keysOf('quorum', [
     name: 'quorate.partitions.checkpointIntervalMs',
     kind: milliseconds(50),
     default: String(partitionDefaults.checkpointIntervalMs),
-    doc: 'How often the [root group](glossary.md#partitioning) records the log position of every group. A client that reconnects may receive extra watch events for changes made since the last record.',
+    doc: 'How often the [root group](glossary.md#partitioning) records the log position of every group. A client that reconnects may receive extra watch events for changes made since the last record, and one that takes a session over waits for the next record.',
   },
   {
     name: 'quorate.partitions.requireAdministrator',

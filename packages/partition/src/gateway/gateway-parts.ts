@@ -55,6 +55,8 @@ export interface GatewayParts extends GroupAccess {
   readonly rootService: (() => GroupService | undefined) | undefined
   /** Without `rootService`, such a session's output waits for a confirmation that never comes. */
   readonly hasExpired: (id: SessionId) => boolean
+  /** See `PartitionSettings`. */
+  readonly checkpointIntervalMs: number
   /** See `PartitionSettings`. Default: false. */
   readonly requiresAdministrator?: boolean | undefined
   /** Default: `OpCode.partitionAdmin` is an unknown operation. */

@@ -127,6 +127,7 @@ export class PartitionNode {
       hasExpired: (id) => this.#endpoint.service?.hasExpired(id) === true,
       storedLimits: () => this.root.inspection.storedLimits,
       forgotten: () => this.root.inspection.access.forgotten ?? [],
+      checkpointIntervalMs: settings.checkpointIntervalMs,
       requiresAdministrator: settings.requiresAdministrator,
       patterns,
       observer: parts.observer,

@@ -17,7 +17,7 @@ import { type SessionId, sessionPassword } from '@quorate/protocol/txn/zxid'
 import type { Outcome } from '../../src/model/commands.ts'
 import { type FakeClient } from './fake-client.ts'
 import { unknownQuery } from './fake-groups.ts'
-import { GatewayBed, sessionId, timeoutMs } from './gateway-bed.ts'
+import { checkpointIntervalMs, GatewayBed, sessionId, timeoutMs } from './gateway-bed.ts'
 
 type State = keyof typeof OutcomeState
 
@@ -131,6 +131,19 @@ test("a new owner's first query waits for a checkpoint after the previous owner'
   bed.placement.checkpoints.push({ zxid: 11, mapZxid: 10, positions: { 0: 10, 1: 701 } })
   bed.pass(100)
   assert.equal(client.takeReply(outcomesResponse).zxid, 11)
+})
+
+test('the wait for a checkpoint counts as an outage only once that is overdue', () => {
+  const [bed, client] = reconnected()
+  bed.groups.positions.set(0, 10).set(1, 701)
+  client.send(OpCode.outcomes, encode(outcomesRequest, { questions: [] }))
+  for (let leftMs = checkpointIntervalMs + timeoutMs / 2; leftMs > 0; leftMs -= timeoutMs / 2) {
+    bed.pass(timeoutMs / 2)
+    client.send(OpCode.ping, undefined, Xid.ping)
+  }
+  assert.equal(client.isClosed, false)
+  bed.pass(timeoutMs / 2 + 1_000)
+  assert.deepEqual(bed.codes, ['GROUP_UNAVAILABLE'])
 })
 
 test('a recursive delete is declined if the group refuses to plan it', () => {

@@ -27,6 +27,7 @@ import { FakeGroups, type FakeLane } from './fake-groups.ts'
 
 export const sessionId = 7n as SessionId
 export const timeoutMs = 6_000
+export const checkpointIntervalMs = 2 * timeoutMs
 
 class FakePlacement implements Placement {
   zxid = 1
@@ -74,6 +75,7 @@ export class GatewayBed extends VirtualEnvironment {
       forgotten: () => [],
       rootService: undefined,
       hasExpired: () => this.hasExpired,
+      checkpointIntervalMs,
       groups: this.groups,
       placement: this.placement,
       patterns: new UnitPatterns(['/t/*']),

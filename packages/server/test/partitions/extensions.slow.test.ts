@@ -104,6 +104,18 @@ describe('the outcome of an interrupted write', { concurrency: true, timeout: 60
     assert.equal((await resent).version, 10)
     assert.equal(await other.get('/t/a'), 'new')
   })
+
+  it('lets a session be taken over whose timeout is shorter than the checkpoint interval', async (t) => {
+    const keys = { 'quorate.partitions.checkpointIntervalMs': 8_000, minSessionTimeout: 2_000 }
+    const { proxy, connect } = await scene(t, keys)
+    const owner = connect(proxy.address, { timeout: 2_000 })
+    await owner.set('/t/a', 'old')
+    const heir = connect(proxy.address, { session: await owner.handOver(), timeout: 2_000 })
+    const states: string[] = []
+    heir.on('state', ({ state }) => states.push(state))
+    assert.equal((await heir.set('/t/a', 'new')).version, 2)
+    assert.deepEqual(states, ['connecting', 'connected'])
+  })
 })
 
 describe('a recursive delete', { concurrency: true, timeout: 60_000 }, () => {

@@ -62,6 +62,8 @@ export class ClientSession {
   readonly lanes: Lanes
   /** A partitioned ensemble has only global sessions. */
   readonly isLocal = false
+  /** While a request waits for the next checkpoint, the time by which that is due. Until then, the wait shows no outage. */
+  checkpointDueAtMs = -Infinity
   /** The groups that accept the writes of this generation. */
   readonly #attachedGroups = new Set<GroupId>([rootGroup])
   #phase: Phase = 'new'

@@ -407,7 +407,8 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     const limitMs = session.timeoutMs || handshakeTicks * session.shared.options.tickTimeMs
     const isDelayed =
       (this.admitted.reservation !== undefined && this.outstandingCount === 0) ||
-      this.#isLoggingIn()
+      this.#isLoggingIn() ||
+      nowMs < session.checkpointDueAtMs
     const isWaiting =
       !this.#isEstablished() || (this.#dispatcher.isBusy && !isBacklogged && !isDelayed)
     const requestMs = this.#requestStall.stalledMs(isWaiting ? answeredCount : undefined, nowMs)

@@ -156,6 +156,7 @@ function* awaitCheckpoint(session: ClientSession, nextHeaderZxid: () => Zxid): T
         !isGroupKnown(placement, group) ||
         (checkpoint?.positions[group] ?? 0) >= (positions.get(group) ?? Infinity),
     )
+  session.checkpointDueAtMs = shared.environment.clock.nowMs + shared.checkpointIntervalMs
   for (let pollCount = 0; !isCovered(checkpointAt(placement, nextHeaderZxid())); pollCount++) {
     yield* tasks.backOff(pollCount)
     for (const group of session.dataGroups) {
@@ -167,6 +168,7 @@ function* awaitCheckpoint(session: ClientSession, nextHeaderZxid: () => Zxid): T
     if (isCovered(placement.checkpoints.at(-1)))
       yield* tasks.all(lanes.all.map(({ group }) => lanes.barrier(group)))
   }
+  session.checkpointDueAtMs = -Infinity
 }
 
 function without(
