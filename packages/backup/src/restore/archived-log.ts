@@ -17,6 +17,7 @@ export interface ArchivedTxn {
   readonly zxid: Zxid
   /** The first entry of a Raft or Paxos leader has no date, and gets that of the transaction before it. */
   readonly timeMs: number
+  readonly hasOwnDate: boolean
   /** If it is a checkpoint of the root group: how far the data groups had committed just before it. */
   readonly checkpoint: GroupZxids | undefined
 }
@@ -44,7 +45,7 @@ export function* archivedTxns(
       const isControl = group === 0 && type === OpCode.partition
       const checkpoint = isControl ? checkpointZxidsIn(reader) : undefined
       timeMs = time || timeMs
-      yield { zxid: log.zxid, timeMs, checkpoint }
+      yield { zxid: log.zxid, timeMs, hasOwnDate: time !== 0, checkpoint }
     }
   } catch (error) {
     if (!(error instanceof LogError)) throw error

@@ -112,7 +112,7 @@ async function goesBackTo(
   if (toTimeMs < fromMs && fromMs <= untilMs) return false
   await fetch(later.path, 'logs')
   for (const group of groupsOf(later))
-    for (const { zxid, timeMs } of archivedTxns(files, later, group))
-      if (zxid > (chosen.manifest.ends[group] ?? 0) && competes(timeMs)) return true
+    for (const { zxid, timeMs, hasOwnDate } of archivedTxns(files, later, group))
+      if (hasOwnDate && zxid > (chosen.manifest.ends[group] ?? 0) && competes(timeMs)) return true
   return false
 }
