@@ -19,6 +19,8 @@ export interface Watch {
   mustAfter: number
   /** A one-shot watch was set again at this index or later, so no earlier event has used it up. Default: `mayAfter`. */
   setAt?: number | undefined
+  /** The client has received an event since it last set or restored the watch, so only the server may still have it. */
+  isDropped?: boolean
 }
 
 type Bound = 'mayAfter' | 'mustAfter'
@@ -128,7 +130,7 @@ export class SessionWatches {
     const watches = this.byKind[kind]
     const setAt = watches.get(path)?.setAt ?? -1
     if (reported.some((change) => change.index <= setAt && this.#rights?.mayWithhold(change)))
-      watches.set(path, { mayAfter: setAt, mustAfter: Infinity })
+      watches.set(path, { mayAfter: setAt, mustAfter: Infinity, isDropped: true })
     else watches.delete(path)
   }
 

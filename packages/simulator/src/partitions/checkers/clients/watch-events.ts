@@ -137,6 +137,7 @@ export class WatchEvents implements Checker {
       const watch = byKind[kind].get(path)
       if (watch === undefined)
         byKind[kind].set(path, { mayAfter: this.#views.of(session).floor, mustAfter: Infinity })
+      else watch.isDropped = false
     }
     if (operation.type === 'auth' && watcher.rights !== undefined)
       watcher.login = { credentials: operation.credentials, isLate: watcher.restoring.length > 0 }
@@ -202,7 +203,8 @@ export class WatchEvents implements Checker {
     for (const kind of oneShotKinds)
       for (const path of lists[kind]) {
         const watch = byKind[kind].get(path)
-        if (watch === undefined || watcher.rights === undefined) continue
+        if (watch === undefined || watch.isDropped === true || watcher.rights === undefined)
+          continue
         // The client does not know that a withheld event has used up its watch, so it sets the watch again.
         if (watch.mustAfter === Infinity || watcher.watches.mayBeSpent(kind, path))
           Object.assign(watch, { mustAfter: index, setAt: this.#views.of(session).floor })
