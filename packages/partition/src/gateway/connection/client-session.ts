@@ -63,7 +63,7 @@ export class ClientSession {
   /** A partitioned ensemble has only global sessions. */
   readonly isLocal = false
   /** While a request waits for the next checkpoint, the time by which that is due. Until then, the wait shows no outage. */
-  checkpointDueAtMs = -Infinity
+  checkpointDueAtMs: number = -Infinity
   /** The groups that accept the writes of this generation. */
   readonly #attachedGroups = new Set<GroupId>([rootGroup])
   #phase: Phase = 'new'
