@@ -65,6 +65,7 @@ test('the faults that those seeds can miss find nothing wrong either', async () 
 for (const name of [
   'disk.sync-error',
   'network.forsake-leader',
+  'network.one-way',
   'network.rejoin',
   'process.crash-in-recovery',
 ] as const)
